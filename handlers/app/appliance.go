@@ -194,7 +194,7 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), ticks c
 	home := a.config.Home
 	config := node.Config{
 		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(), Schedule: ticks, Shared: a.sharedSettings(),
-		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: appdb.Options{Path: a.config.AppDB},
+		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: appdb.Options{Path: a.config.AppDB, DevTable: a.env.Lab.AppTable},
 	}
 	a.queue.Configure(&config)
 	a.node, err = node.Open(ctx, config)

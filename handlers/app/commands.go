@@ -28,6 +28,7 @@ import (
 	"comanda/relay/node"
 	"comanda/schema/breakit"
 	"comanda/store"
+	"comanda/store/appdb"
 	"comanda/store/db"
 	"comanda/store/journal"
 	"comanda/store/login"
@@ -59,6 +60,8 @@ type Lab struct {
 	Serve func(http.Handler)
 	// SignsAt is the clock of the signatures of requests; nil means Env.Now.
 	SignsAt func() time.Time
+	// AppTable is read in place of an application's file. It may be nil.
+	AppTable appdb.DevTable
 	// Harness lets the queue's waits make those passes.
 	Harness *node.Harness
 }

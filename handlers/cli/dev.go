@@ -11,7 +11,7 @@ import (
 type DevConfig struct {
 	Addr      string                     // HOST:PORT on loopback
 	Settings  string                     // the file's absolute path
-	AppDB     string                     // in place of the file's, or ""
+	AppDB     string                     // a path or a PostgreSQL URL in place of the file's, or ""
 	Responses map[string]json.RawMessage // by the names of effects
 }
 
@@ -19,7 +19,7 @@ type DevConfig struct {
 type devCmd struct {
 	Addr      string `env:"-" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"The address to listen on. It must be a loopback address, and the port 0 means a free one."`
 	Config    string `env:"-" default:"comanda.toml" placeholder:"FILE" help:"The settings file. It is read again when it changes."`
-	AppDB     string `env:"-" name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. The rows that its table comanda_outbox has at the start are skipped."`
+	AppDB     string `env:"-" name:"app-db" placeholder:"FILE|URL" help:"Your application's SQLite file, whose rows from before the start are skipped. Or the URL of its PostgreSQL database, which has a table comanda.outbox until the end."`
 	Responses string `env:"-" placeholder:"FILE" help:"A JSON object with response bodies, by the names of effects. Those effects are not sent."`
 }
 

@@ -35,6 +35,10 @@ func (r *Reader) Follow(ctx context.Context) {
 	if r.db.OnServer() {
 		return
 	}
+	if r.opt.DevTable != nil {
+		r.followDevTable(ctx)
+		return
+	}
 	f := &follower{Reader: r, bell: make(chan struct{}, 1), stopWatch: func() {}}
 	defer func() { f.stopWatch() }()
 	// Another process's commit may be an attachment, a choice, or a detachment.

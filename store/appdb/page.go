@@ -240,8 +240,12 @@ func (r *Reader) commitEntries(ctx context.Context, s, next source, entries []en
 	if err != nil {
 		return err
 	}
+	r.logDeadLetters(deadLetters)
+	return nil
+}
+
+func (r *Reader) logDeadLetters(deadLetters []entry) {
 	for _, e := range deadLetters {
 		r.log.Error("a row of the application's table is a dead letter", "key", e.key(), "detail", e.complaint())
 	}
-	return nil
 }

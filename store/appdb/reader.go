@@ -24,6 +24,8 @@ type Options struct {
 	Path string  // for the database to remember
 	Pool *sql.DB // in place of Path. A pool on PostgreSQL or on comanda's own file is no source
 
+	DevTable DevTable // in place of both, for `comanda dev`
+
 	// InApplication says that this process may have the file open by itself, so it is only ever read through Pool.
 	InApplication bool
 
@@ -257,6 +259,9 @@ func (r *Reader) read(ctx context.Context, mostPages int) (*outcome, error) {
 
 // readToEnd ends at the row that was the newest at its first page, so an application that keeps writing can't keep it going.
 func (r *Reader) readToEnd(ctx context.Context, o *outcome, mostPages int) error {
+	if r.opt.DevTable != nil {
+		return r.readDevTable(ctx, o)
+	}
 	goal := int64(math.MaxInt64)
 	for range mostPages {
 		s, epoch, err := r.readState(ctx, o)

@@ -25,6 +25,8 @@ type entry struct {
 	ticket outbox.NewTicket
 	fault  error
 
+	isOfDevTable bool // so a correction of its row is not read
+
 	isKnown  bool // the database has its ticket or its dead letter; set by judge
 	isPruned bool // with isKnown: it has only the key
 }
@@ -46,16 +48,16 @@ func (e entry) key() string {
 func entriesOf(rows []apptable.Row) []entry {
 	entries := make([]entry, len(rows))
 	for i, row := range rows {
-		t, fault := ticketOf(row)
+		t, fault := ticketOf(row, unwrap(row.Payload.Text))
 		entries[i] = entry{row: row, ticket: newTicket(t), fault: fault}
 	}
 	return entries
 }
 
-func ticketOf(row apptable.Row) (t enqueue.Ticket, fault error) {
+func ticketOf(row apptable.Row, payload string) (t enqueue.Ticket, fault error) {
 	t = enqueue.Ticket{
 		Type: row.EffectType.Text, Key: row.Key.Text, AggregateID: row.AggregateID.Text,
-		Payload: json.RawMessage(unwrap(row.Payload.Text)), Traceparent: row.Traceparent.Text,
+		Payload: json.RawMessage(payload), Traceparent: row.Traceparent.Text,
 	}
 	if row.Payload.Size > apptable.LargestValue {
 		return t, fmt.Errorf("its payload has %d bytes, and may have 1 MiB at most", row.Payload.Size)
@@ -242,6 +244,9 @@ func addDeadLetter(tx *outbox.Tx, e entry) error {
 }
 
 func (e entry) complaint() string {
+	if e.isOfDevTable {
+		return fmt.Sprintf("the row of comanda.outbox with the key %.200q was not sent: %s", e.row.Key.Text, e.fault)
+	}
 	if errors.Is(e.fault, enqueue.ErrKeyTaken) {
 		return fmt.Sprintf("row %d of comanda_outbox has the key of an earlier ticket, and other content. "+
 			"If it is not that ticket's own row, insert it again under a new key. Then discard this ticket", e.row.ID)

@@ -14,6 +14,6 @@ func RefuseURL(path string) error {
 	if db.HideURL(path) != db.HiddenURL {
 		return nil
 	}
-	return db.Refuse("--app-db takes the path of a SQLite file, not a URL: give a PostgreSQL database as --db instead, " +
-		"and with MySQL or another database add tickets through the API, as `comanda help reference-app-db` explains")
+	return db.Refuse("--app-db takes the path of a SQLite file, not a URL: give a PostgreSQL database as --db to `comanda serve`, " +
+		"or as --app-db to `comanda dev`, and with MySQL or another database add tickets through the API, as `comanda help reference-app-db` explains")
 }

@@ -131,11 +131,16 @@ func (s *server) advance(ctx context.Context, by time.Duration) error {
 		longestWait, b.Now().Sub(began).Round(time.Second), why)}
 }
 
-func (f *front) reset(context.Context, *http.Request) error {
-	return f.replace(func(old *server) (*server, error) {
+func (f *front) reset(ctx context.Context, _ *http.Request) error {
+	var refused error
+	err := f.replace(func(old *server) (*server, error) {
+		if refused = f.outbox.empty(ctx); refused != nil {
+			return f.start(old.sandbox, old.settings)
+		}
 		if err := old.sandbox.close(); err != nil {
 			return nil, err
 		}
 		return f.startFresh(old.settings)
 	})
+	return errors.Join(err, refused)
 }

@@ -3,7 +3,7 @@
 // One listener outlives the servers behind it. A change of the settings starts another server on the same sandbox, and a reset
 // starts one on a new sandbox.
 //
-//   - No request leaves this machine, and no other service's secret is read: TestDevMovesNoRealMoney.
+//   - No effect's request leaves this machine, and no other service's secret is read: TestDevMovesNoRealMoney.
 //   - An advance returns once all that it has made due is done: TestAdvanceFollowsTheRowsOfCallbacks.
 //   - Faulty settings leave the last good ones in force: TestDevFollowsItsSettings.
 package dev
@@ -40,6 +40,7 @@ type front struct {
 	standIns nosecrets.Files
 	addr     net.Addr
 	base     string
+	outbox   *appOutbox
 
 	life context.Context
 	fail context.CancelCauseFunc
@@ -71,6 +72,10 @@ func Run(ctx context.Context, c cli.DevConfig, env app.Env) (err error) {
 	}
 	defer listener.Close()
 	f.addr, f.base = listener.Addr(), base
+	if f.outbox, err = openAppOutbox(ctx, c.AppDB); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.outbox.close()) }()
 	if err := f.startFirst(); err != nil {
 		return err
 	}

@@ -30,6 +30,7 @@ type running struct {
 	settings string // the file's path
 	log      testrun.Log
 	code     chan int
+	stop     context.CancelFunc
 }
 
 type start struct {
@@ -47,6 +48,7 @@ func (s start) try(t *testing.T) *running {
 		check(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	ctx, stop := context.WithCancel(context.Background())
+	d.stop = stop
 	stdout, toStdout := io.Pipe()
 	env := app.Env{Stdout: toStdout, Stderr: &d.log, Environ: append([]string{}, s.environ...), Lab: commands.Lab()}
 	go func() {

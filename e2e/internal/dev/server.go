@@ -2,6 +2,7 @@ package dev
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,6 +66,9 @@ func (f *front) start(b *sandbox, read safeSettings) (*server, error) {
 	env.Listen = func(string) (net.Listener, error) { return newBehindFront(f.addr), nil }
 	env.Lab = b.Lab(nil)
 	env.Lab.SignsAt = time.Now // the application checks a signature by its own clock
+	if f.outbox != nil {
+		env.Lab.AppTable = f.outbox
+	}
 	var errOfLook error
 	env.Lab.Serve = func(handler http.Handler) { // before the watchdog would warn of the rows
 		s.handler, errOfLook = handler, s.lookAtAppDB()
@@ -166,7 +170,7 @@ func (s *server) pass(ctx context.Context, runner *relay.Runner) (relay.Tally, e
 		s.deliverEvents()
 		var err error
 		tally, err = runner.RunOnce(s.life)
-		ended <- err
+		ended <- cmp.Or(s.front.outbox.check(), err)
 	}()
 	select {
 	case err := <-ended:

@@ -41,13 +41,16 @@ func (f *front) readText() ([]byte, error) {
 func (f *front) readSettings(text []byte) (read safeSettings, err error) {
 	line := settings.CommandLine{TargetNames: f.env.Effects.Targets(), Environ: []string{},
 		Args: []string{"serve", "--config", f.config.Settings, "--db", filepath.Join(f.dir, "unused.db"), "--require-login=false"}}
-	if f.config.AppDB != "" {
+	if f.config.AppDB != "" && f.outbox == nil {
 		line.Args = append(line.Args, "--app-db", f.config.AppDB)
 	}
 	var unfit error
 	line.Edit = func(file *config.File) {
 		file.Getenv = f.getenv
 		read.realDBs = databasesOf(file)
+		if f.outbox != nil {
+			delete(file.Settings, "app-db")
+		}
 		for _, s := range file.TicketSources {
 			if s.Signature == "stripe" {
 				read.stripeSources = append(read.stripeSources, s.Name)

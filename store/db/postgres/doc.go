@@ -14,7 +14,8 @@
 //  5. What a file gets from its machine: clock.go stands in for the boot clock, heartbeat.go for lock files, failover.go for
 //     the witness line, and arrivals.go for inotify.
 //
-// checks.go has the queries of the doctor and the metrics.
+// checks.go has the queries of the doctor and the metrics. dev_outbox.go has the table that `comanda dev` keeps in an
+// application's database.
 //
 // # Plans
 //

@@ -69,6 +69,11 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 	if leftByRelocate := found.number(3) != 3 && found.number(4) == 1; leftByRelocate {
 		return s.refuseClosed(ctx, c)
 	}
+	if isSetUp := found.number(3) == 3; !isSetUp {
+		if err := s.refuseDevOutbox(ctx, c); err != nil {
+			return err
+		}
+	}
 	if empty {
 		if err := s.checkDefaultSchema(ctx, c); err != nil {
 			return err
