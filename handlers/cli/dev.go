@@ -13,7 +13,7 @@ import (
 type DevConfig struct {
 	Addr      string                     // HOST:PORT on loopback
 	Settings  string                     // the file's absolute path
-	AppDB     string                     // in place of the file's, or ""
+	AppDB     string                     // a path or a PostgreSQL URL in place of the file's, or ""
 	AppURL    string                     // in place of the url of [app], or ""
 	Responses map[string]json.RawMessage // by the names of effects
 }
@@ -22,7 +22,7 @@ type DevConfig struct {
 type devCmd struct {
 	Addr      string `env:"-" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"The address to listen on. It must be a loopback address, and the port 0 means a free one."`
 	Config    string `env:"-" default:"comanda.toml" placeholder:"FILE" help:"The settings file. It is read again when it changes."`
-	AppDB     string `env:"-" name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. The rows that its table comanda_outbox has at the start are skipped."`
+	AppDB     string `env:"-" name:"app-db" placeholder:"FILE|URL" help:"Your application's SQLite file, whose rows from before the start are skipped. Or the URL of its PostgreSQL database, which has a table comanda.outbox until the end."`
 	Responses string `env:"-" placeholder:"FILE" help:"A JSON object with response bodies, by the names of effects. Those effects are not sent."`
 
 	AppURL           string `env:"-" name:"app-url" placeholder:"URL" help:"Your application's route, in place of the url of [app]. Its requests are then signed with a new secret, which is printed."`

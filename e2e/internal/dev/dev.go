@@ -3,7 +3,7 @@
 // One listener outlives the servers behind it. A change of the settings starts another server on the same sandbox, and a reset
 // starts one on a new sandbox.
 //
-//   - No request leaves this machine, and no other service's secret is read: TestDevMovesNoRealMoney.
+//   - No effect's request leaves this machine, and no other service's secret is read: TestDevMovesNoRealMoney.
 //   - An advance returns once all that it has made due is done: TestAdvanceFollowsTheRowsOfCallbacks.
 //   - Faulty settings leave the last good ones in force: TestDevFollowsItsSettings.
 package dev
@@ -43,6 +43,7 @@ type front struct {
 	appSecret string // with --app-url
 	addr      net.Addr
 	base      string
+	outbox    *appOutbox
 
 	life context.Context
 	fail context.CancelCauseFunc
@@ -79,6 +80,10 @@ func Run(ctx context.Context, c cli.DevConfig, env app.Env) (err error) {
 		f.appSecret = "whsec_" + base64.StdEncoding.EncodeToString([]byte(rand.Text()))
 		ready["secret"] = f.appSecret
 	}
+	if f.outbox, err = openAppOutbox(ctx, c.AppDB); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, f.outbox.close()) }()
 	if err := f.startFirst(); err != nil {
 		return err
 	}
