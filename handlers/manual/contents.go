@@ -18,7 +18,7 @@ var groups = []struct {
 	{"Basics", "Lo básico", []string{"limits", "glossary", "settings"}},
 	{"Reference", "Referencia (solo en inglés)", []string{
 		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-changes", "reference-try", "reference-dev",
-		"reference-go", "reference-app-db", "reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores",
+		"reference-kits", "reference-go", "reference-app-db", "reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores",
 		"reference-upgrades",
 	}},
 }
