@@ -269,7 +269,7 @@ func (p *problemSearch) checkUnfinished(t outbox.Ticket) error {
 	state := target.State(p.now)
 	isBehindItsEffect := state == outbox.TargetPaused || state == outbox.TargetOffline
 	if isBehindItsEffect && t.NotBefore <= p.now {
-		why := cmp.Or(target.PausedWhy, "its circuit breaker is open, since other requests have failed")
+		why := cmp.Or(target.PausedReason, "its circuit breaker is open, since other requests have failed")
 		p.add(failingTicket, t.Key, fmt.Sprintf("the effect %s is %s: %s", t.EffectType, state, why))
 	}
 	return nil
