@@ -149,6 +149,8 @@ func (t *Target) weighStrictly(a *answer, s statement, r outbox.Reply) outbox.Re
 	switch {
 	case t.onlyAccepts(a) && a.isBlank():
 		return s.reply(r, outbox.Accepted)
+	case !a.isObject() && t.isOwnEffect() && t.hasAnswer(): // the advice below would pass that expression by
+		return r
 	case !a.isObject():
 		return r.Saying(after(r.Reason(), remarkAcceptAny))
 	case s.state == stateStrange:

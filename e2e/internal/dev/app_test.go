@@ -94,7 +94,7 @@ func TestValueOfAFunctionIsItsResult(t *testing.T) {
 			key := fmt.Sprint(way, i)
 			d.add("job", key, `{"cents":1.10,"id":12345678901234567890,"key":"\u0000"}`)
 			d.advance(time.Minute)
-			run := d.call(http.MethodGet, runOf(key)+"&step=work", "", http.StatusOK)
+			run := d.call(http.MethodGet, runOf(key)+"&step=work&wait=1ms", "", http.StatusOK)
 			if !strings.Contains(run, `"results":{"work":`+value+`}`) || !strings.Contains(run, `"has_step_result":true`) {
 				t.Errorf("%s by a %s: %s", value, way, run)
 			}
@@ -116,9 +116,9 @@ func TestOnlyTheKitDecides(t *testing.T) {
 		d.post("/dev/reset")
 		r.set(other, other)
 		d.add("job", "job", `{}`)
-		d.wants(runOf("job"), "items.0.steps.0.status", "in_doubt")
-		if run := d.call(http.MethodGet, runOf("job")+"&step=work", "", http.StatusOK); strings.Contains(run, "has_step_result") {
-			t.Errorf("%v has given a result: %s", other, run)
+		d.hasProblems("failing_ticket comanda.step:job:work:0 " + fmt.Sprint(other.status))
+		if run := d.call(http.MethodGet, runOf("job")+"&step=work&wait=1ms", "", http.StatusOK); strings.Contains(run, "has_step_result") || strings.Contains(run, "accept =") {
+			t.Errorf("%v has given a result, or the advice to take it for one: %s", other, run)
 		}
 	}
 	r.set(kitReply{422, "rejected", `{"error":"sold out"}`}, kitReply{})
