@@ -32,7 +32,7 @@ export default [
     },
   },
   {
-    files: ["**/jstest/**/*.mjs", "handlers/kits/**/*.mjs", "e2e/kits/**/*.mjs"],
+    files: ["**/jstest/**/*.mjs", "handlers/kits/**/*.mjs", "e2e/kits/**/*.mjs", "e2e/peers/**/*.mjs"],
     languageOptions: { globals: globals.nodeBuiltin },
   },
   {

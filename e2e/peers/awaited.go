@@ -140,6 +140,11 @@ func (s *started) measure(ctx context.Context, clients int, b bench) (float64, e
 
 // turn has each client await one run after another. It returns the runs a second, and their median latency in ms.
 func (s *started) turn(ctx context.Context, clients int, length time.Duration) (rate, latency float64, err error) {
+	if shop, hasOwnClients := s.awaiter.(*nodeShop); hasOwnClients {
+		latencies, seconds, err := shop.turn(ctx, clients, length)
+		s.runs += len(latencies)
+		return float64(len(latencies)) / seconds, median(latencies), err
+	}
 	latencies := make([][]float64, clients)
 	await := func(ctx context.Context, o order) error {
 		began := time.Now()
@@ -169,21 +174,21 @@ func overAPI(workers int) contender {
 			return nil, err
 		}
 		a := apiAwaiter{c.(*comandaCourier), r}
-		return a, a.useToken()
+		a.servers[0].client.token, err = a.addToken()
+		return a, err
 	}}
 }
 
-// useToken has every further request show a token, as that of an application would.
-func (a apiAwaiter) useToken() error {
-	cmd := exec.Command(a.exe, "token", "add", "application", "--role", "operate")
-	cmd.Env = append(scrubbed(), "COMANDA_DB="+a.site.direct)
+// addToken makes a token, since an application's requests would show one.
+func (c *comanda) addToken() (string, error) {
+	cmd := exec.Command(c.exe, "token", "add", "application", "--role", "operate")
+	cmd.Env = append(scrubbed(), "COMANDA_DB="+c.site.direct)
 	out, err := cmd.CombinedOutput()
 	token := regexp.MustCompile(`comanda_\S{20,}`).Find(out)
 	if token == nil {
-		return fmt.Errorf("comanda token add: %w\n%s", err, out)
+		return "", fmt.Errorf("comanda token add: %w\n%s", err, out)
 	}
-	a.servers[0].client.token = string(token)
-	return nil
+	return string(token), nil
 }
 
 func (a apiAwaiter) await(ctx context.Context, name string, _ int) error {

@@ -28,7 +28,7 @@ type cell struct {
 
 // table has the awaited runs last, since their contenders stay started.
 func table() []row {
-	return slices.Concat(deliveryRows(), workflowRows(), functionRows(), orderRows(), awaitedRows(), shapeRows())
+	return slices.Concat(deliveryRows(), workflowRows(), functionRows(), orderRows(), awaitedRows(), shapeRows(), kitRows())
 }
 
 // deliveryRows are what an application gets: it commits a ticket, and a request arrives.
@@ -125,6 +125,7 @@ func keys(rows []row) string {
 // groups are keys that stand for several rows.
 var groups = map[string]func() []row{
 	"deliveries": deliveryRows, "workflows": workflowRows, "functions": functionRows, "awaited": awaitedRows, "shapes": shapeRows,
+	"kit": kitRows,
 }
 
 // choose returns the rows whose keys are in a list with commas.
