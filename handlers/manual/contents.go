@@ -11,7 +11,7 @@ var groups = []struct {
 	en, es string
 	topics []string
 }{
-	{"Program with comanda", "Programe con comanda", []string{"effects", "workflows", "signals", "payment", "children", "recipes", "change", "go", "testing", "monitoring", "orders", "api", "lesson"}},
+	{"Program with comanda", "Programe con comanda", []string{"effects", "workflows", "signals", "payment", "children", "recipes", "change", "node", "python", "go", "testing", "monitoring", "orders", "api", "lesson"}},
 	{"Run a shop", "Atienda la tienda", []string{"setup", "windows", "sell", "printer", "articles", "returns", "credit", "console", "reports", "attention", "backup", "offsite"}},
 	{"Connect a web shop", "Conecte una tienda en línea", []string{"connect", "gateway", "mapping", "services"}},
 	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "failover", "centre"}},

@@ -8,11 +8,14 @@
 // can be read on GitHub too. A picture stands on a line of its own, and is pictures/TOPIC.LANG.png.
 //
 // TestManual types each page's sh and console blocks in their order, in one fresh directory, and compares the answers
-// that a console block shows. Two marks may follow a block's language:
+// that a console block shows. These marks may follow a block's language:
 //
 //   - needs=root, needs=stick or needs=vendor says that the block can't run there, so it is only parsed. A vendor is
 //     another maker's service or tool, such as a gateway, Docker or PostgreSQL.
 //   - file=NAME says that the reader saves the block under that name.
+//   - add-to=NAME says that the reader adds the block to the end of that file.
+//
+// TestKitGuides types node.md and python.md in the same way, with the packed kits and a PostgreSQL.
 package manual
 
 import (
