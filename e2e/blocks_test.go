@@ -26,6 +26,7 @@ var (
 type block struct {
 	language, needs, file string
 	code                  string
+	isAdded               bool // to the end of its file
 }
 
 // readBlock reads a text that codeBlock matches. It refuses a block that would escape the test, or reach beyond its directory.
@@ -38,8 +39,8 @@ func readBlock(text string) (block, error) {
 		switch {
 		case name == "needs" && slices.Contains([]string{"root", "stick", "vendor"}, value):
 			b.needs = value
-		case name == "file" && value != "":
-			b.file = value
+		case (name == "file" || name == "add-to") && value != "":
+			b.file, b.isAdded = value, name == "add-to"
 		default:
 			return b, fmt.Errorf("the mark %s is unknown", mark)
 		}

@@ -40,7 +40,7 @@ func TestManual(t *testing.T) {
 				}
 				hasCommands = hasCommands || b.isFollowed()
 			}
-			if !hasCommands {
+			if !hasCommands || path == nodeGuide || path == pythonGuide { // TestKitGuides types those
 				return
 			}
 			testrun.Slow(t, "types a page's commands")

@@ -3,6 +3,7 @@ package e2e
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -15,13 +16,16 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
+	"comanda/store/lab/testrun"
 )
 
 var (
 	consoleBlock = regexp.MustCompile("(?s)```console\n(.*?)```\n")
 	prompt       = regexp.MustCompile(`(?m)^\$ `)
-	pageAddr     = regexp.MustCompile(`(127\.0\.0\.1(?::|", ))(80\d\d)`) // in a URL, or as Python writes it
+	pageAddr     = regexp.MustCompile(`(127\.0\.0\.1(?::|", (?:port: )?))(80\d\d)`) // in a URL, or as Python or Node.js writes it
 	definition   = regexp.MustCompile(`^\w+(='.*'|\(\) \{.*\})$`)
+	// setsEnvironment matches commands whose variables reach the later ones.
+	setsEnvironment = regexp.MustCompile(`^(export|source) `)
 	// keepsRunning matches commands that a reader leaves running, also without an &.
 	keepsRunning = regexp.MustCompile(`^comanda (serve|relay|world)\b`)
 	// onlyReads matches commands that may be repeated until a relay has caught up.
@@ -35,10 +39,13 @@ type terminal struct {
 	defined string            // the page's variables and functions so far
 	ports   map[string]string // a free port for each one that the page names
 	jobs    []func()          // each ends a process in the background; the oldest is first
+	env     []string
+	hasKit  bool // the page installs its own comanda, and serves an application
 }
 
 func newTerminal(t *testing.T) *terminal {
 	term := &terminal{t: t, dir: t.TempDir(), ports: map[string]string{}}
+	term.env = append(harness.Scrubbed(), "PATH="+filepath.Dir(e2etest.BuiltProgram(t))+":"+os.Getenv("PATH"))
 	t.Cleanup(func() { term.kill(len(term.jobs)) })
 	return term
 }
@@ -52,6 +59,8 @@ func (term *terminal) follow(page string) string {
 		}
 		switch {
 		case !b.isFollowed():
+		case b.isAdded:
+			term.addTo(b.file, b.code)
 		case b.file != "":
 			e2etest.WriteText(term.t, filepath.Join(term.dir, b.file), term.onFreePorts(b.code))
 		case b.language == "console":
@@ -63,6 +72,11 @@ func (term *terminal) follow(page string) string {
 		}
 		return text
 	})
+}
+
+func (term *terminal) addTo(file, code string) {
+	path := filepath.Join(term.dir, file)
+	e2etest.WriteText(term.t, path, e2etest.ReadText(term.t, path)+term.onFreePorts(code))
 }
 
 // replay runs the console blocks of text in order and returns text with the true answers.
@@ -96,10 +110,15 @@ func (term *terminal) enter(line string) string {
 	switch {
 	case definition.MatchString(line):
 		term.defined += line + "\n"
+	case setsEnvironment.MatchString(line):
+		out, _ := term.shell(line + " && env -0")
+		term.env = strings.Split(strings.TrimSuffix(out, "\x00"), "\x00")
 	case line == "kill $!":
 		term.kill(1)
 	case line == "kill $(jobs -p)":
 		term.kill(len(term.jobs))
+	case background && term.hasKit:
+		term.startBesideKit(line)
 	case keepsRunning.MatchString(line) && !strings.Contains(line, "--help"):
 		term.start(line)
 	case background && strings.HasPrefix(line, "comanda dev"):
@@ -146,15 +165,32 @@ func (term *terminal) start(line string) {
 // startOther runs another program in the background, such as the service that an effect calls.
 func (term *terminal) startOther(line string) {
 	cmd := exec.Command("bash", "-c", "exec "+line)
-	cmd.Dir, cmd.Env = term.dir, term.environ()
+	var output testrun.Log
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = term.dir, term.env, &output, &output, time.Second
 	if err := cmd.Start(); err != nil {
 		term.t.Fatal(err)
 	}
-	term.jobs = append(term.jobs, func() { _, _ = cmd.Process.Signal(syscall.SIGTERM), cmd.Wait() })
+	term.jobs = append(term.jobs, func() {
+		_, _ = cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()
+		if term.t.Failed() {
+			term.t.Logf("$ %s &\n%s", line, &output)
+		}
+	})
 }
 
-func (term *terminal) environ() []string {
-	return append(harness.Scrubbed(), "PATH="+filepath.Dir(e2etest.BuiltProgram(term.t))+":"+os.Getenv("PATH"))
+// startBesideKit runs the page's own comanda or its application in the background, and waits until that responds.
+func (term *terminal) startBesideKit(line string) {
+	addr := term.onFreePorts("127.0.0.1:8000")
+	if strings.HasPrefix(line, "comanda ") {
+		addr = term.onFreePorts("127.0.0.1:8080")
+		line += " --addr " + addr
+	}
+	term.startOther(line)
+	client := http.Client{Timeout: harness.Patience}
+	e2etest.Patiently(nil).Await(term.t, line+" to respond", func() bool {
+		response, err := client.Get("http://" + addr + "/readyz")
+		return err == nil && response.Body.Close() == nil && response.StatusCode != http.StatusServiceUnavailable
+	})
 }
 
 // kill ends the newest n jobs.
@@ -173,7 +209,7 @@ func (term *terminal) shell(line string) (stdout, stderr string) {
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", term.defined+line)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = term.dir, &out, &errs, time.Minute
-	cmd.Env = term.environ()
+	cmd.Env = term.env
 	if err := cmd.Run(); err != nil {
 		term.t.Fatalf("$ %s\n%v\n%s%s", line, err, &out, &errs)
 	}
