@@ -134,7 +134,7 @@ func (r *kitReader) followUpTo(heading string) {
 // checkMistakes plants one mistake at a time, and runs the guide's test. throw goes before a statement of order.confirm.
 func (r *kitReader) checkMistakes(test, functions, routes, statement, throw string) {
 	for _, m := range []struct{ file, right, wrong, says string }{
-		{functions, `"stock.reserve"`, `"stock.resreve"`, `missing_function stock.reserve: `},
+		{functions, `"order.confirm"`, `"order.confrim"`, `missing_function order.confirm: `},
 		{functions, statement, throw + statement, `failing_ticket .*order.confirm.*planted`},
 		{routes, `"payment"`, `"paymnet"`, `untaken_signal payment:pay_1: .*paymnet`},
 	} {
