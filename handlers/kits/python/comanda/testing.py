@@ -34,6 +34,7 @@ class Dev:
         if responses:
             flags += ["--responses", json.dumps(responses)]
         self._comanda = comanda
+        self._is_sqlite = not database.startswith(("postgres://", "postgresql://"))
         self._before = (comanda.url, comanda.secret, comanda.token)
         with tempfile.TemporaryFile() as log:
             # It ends with its standard input, so it outlives no test.
@@ -58,6 +59,9 @@ class Dev:
 
     def reset(self) -> None:
         """Forgets all tickets and runs, and sets the clock back."""
+        if self._is_sqlite:  # comanda writes nothing into that file, and its rows would keep their keys taken
+            with self._comanda.database.transaction():
+                self._comanda.database.query(f"DELETE FROM {self._comanda.database.outbox}", [])
         self._control("/dev/reset", ())
 
     def stop(self) -> None:
