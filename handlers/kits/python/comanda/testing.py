@@ -28,7 +28,13 @@ class Dev:
     """
 
     def __init__(
-        self, comanda: Comanda, *, route: str, database: str, config: str = "comanda.toml", responses: Mapping[str, object] | None = None
+        self,
+        comanda: Comanda,
+        *,
+        route: str,
+        database: str,
+        config: str = "comanda.toml",
+        responses: Mapping[str, object] | None = None,
     ) -> None:
         flags = ["--addr", "127.0.0.1:0", "--config", config, "--app-db", database, "--app-url", route]
         if responses:

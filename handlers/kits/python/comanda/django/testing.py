@@ -30,7 +30,8 @@ class ComandaTestCase(LiveServerTestCase):
         address = _address(database)
         if not database.is_postgresql:  # Django empties only the tables of models, and tests repeat their keys
             database.query(f"DELETE FROM {database.outbox}", [])
-        self.dev = Dev(self.comanda, route=self.live_server_url + self.route, database=address, config=self.config, responses=self.responses)
+        route = self.live_server_url + self.route
+        self.dev = Dev(self.comanda, route=route, database=address, config=self.config, responses=self.responses)
         self.addCleanup(self.dev.stop)
 
 
@@ -43,5 +44,6 @@ def _address(database: DjangoDatabase) -> str:
         query = urlencode({name: value for name, value in parameters.items() if value}, quote_via=quote)
         return f"postgres:///{quote(settings['NAME'])}?{query}"
     if connection.is_in_memory_db():
-        raise RuntimeError(f'comanda can\'t read a database in memory: set DATABASES["{database.using}"]["TEST"]["NAME"] to a file')
+        setting = f'DATABASES["{database.using}"]["TEST"]["NAME"]'
+        raise RuntimeError(f"comanda can't read a database in memory: set {setting} to a file")
     return str(settings["NAME"])
