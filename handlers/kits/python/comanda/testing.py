@@ -28,12 +28,19 @@ class Dev:
     """
 
     def __init__(
-        self, comanda: Comanda, *, route: str, database: str, config: str = "comanda.toml", responses: Mapping[str, object] | None = None
+        self,
+        comanda: Comanda,
+        *,
+        route: str,
+        database: str,
+        config: str = "comanda.toml",
+        responses: Mapping[str, object] | None = None,
     ) -> None:
         flags = ["--addr", "127.0.0.1:0", "--config", config, "--app-db", database, "--app-url", route]
         if responses:
             flags += ["--responses", json.dumps(responses)]
         self._comanda = comanda
+        self._is_sqlite = not database.startswith(("postgres://", "postgresql://"))
         self._before = (comanda.url, comanda.secret, comanda.token)
         with tempfile.TemporaryFile() as log:
             # It ends with its standard input, so it outlives no test.
@@ -58,6 +65,9 @@ class Dev:
 
     def reset(self) -> None:
         """Forgets all tickets and runs, and sets the clock back."""
+        if self._is_sqlite:  # comanda writes nothing into that file, and its rows would keep their keys taken
+            with self._comanda.database.transaction():
+                self._comanda.database.query(f"DELETE FROM {self._comanda.database.outbox}", [])
         self._control("/dev/reset", ())
 
     def stop(self) -> None:
