@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"comanda/effects"
-	"comanda/handlers/cli"
+	"comanda/handlers/acts/contract"
 	"comanda/handlers/settings"
 )
 
 // CheckFunctions asks the application whether it has a function for each of the targets that are its effects. It asks once
 // for each address and secret.
-func (e Env) CheckFunctions(ctx context.Context, targets []settings.TargetConfig) (all []cli.FunctionCheck) {
+func (e Env) CheckFunctions(ctx context.Context, targets []settings.TargetConfig) (all []contract.FunctionCheck) {
 	type list struct {
 		names []string
 		err   error
@@ -29,7 +29,7 @@ func (e Env) CheckFunctions(ctx context.Context, targets []settings.TargetConfig
 			l.names, l.err = e.functions(ctx, t)
 			lists[route] = l
 		}
-		check := cli.FunctionCheck{Effect: t.Name, WasListed: l.err == nil}
+		check := contract.FunctionCheck{Effect: t.Name, WasListed: l.err == nil}
 		if l.err != nil {
 			check.Fault = l.err.Error()
 		} else if !slices.Contains(l.names, t.Name) {

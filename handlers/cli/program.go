@@ -51,7 +51,7 @@ type Program struct {
 	// Connect returns the client with which `targets check` sends an effect's requests. It makes no connection yet.
 	Connect func(settings.TargetConfig) (contract.Client, error)
 	// CheckFunctions asks the application for its functions.
-	CheckFunctions func(context.Context, []settings.TargetConfig) []FunctionCheck
+	CheckFunctions func(context.Context, []settings.TargetConfig) []contract.FunctionCheck
 	// TrySource reads a source's list, and keeps nothing of it. It may be nil.
 	TrySource func(context.Context, source.Config) error
 

@@ -10,13 +10,6 @@ import (
 	"comanda/handlers/settings/config"
 )
 
-// FunctionCheck says whether the application has a function for one of its effects.
-type FunctionCheck struct {
-	Effect    string `json:"effect"`
-	Fault     string `json:"fault,omitempty"`
-	WasListed bool   `json:"-"` // the application has responded with its functions
-}
-
 // checkFunctions is `targets check` without a payload. It calls no function.
 func (c *targetCheckCmd) checkFunctions(s *session) error {
 	targets, err := targetsAlone(s.file, func(t config.Target) bool { return t.FromApp != nil && (c.Effect == "" || c.Effect == t.Name) })

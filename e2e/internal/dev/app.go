@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/cli"
+	"comanda/handlers/acts/contract"
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/store/wake"
@@ -25,7 +25,7 @@ func (f *front) moveToAppURL(t *config.Target) {
 }
 
 // checkFunctions leaves out the effects whose requests don't reach the application.
-func (s *server) checkFunctions(ctx context.Context) []cli.FunctionCheck {
+func (s *server) checkFunctions(ctx context.Context) []contract.FunctionCheck {
 	isElsewhere := func(t settings.TargetConfig) bool { return !isLoopbackHost(hostOfURL(t.URL)) }
 	env := s.front.env
 	env.Dial = onlyLoopback(s.sandbox.Env(nil).Dial)
@@ -45,7 +45,7 @@ func (s *server) warnOfMissingFunctions() {
 			}
 			logged[check.Fault] = true
 		}
-		wasListed := slices.ContainsFunc(checks, func(check cli.FunctionCheck) bool { return check.WasListed })
+		wasListed := slices.ContainsFunc(checks, func(check contract.FunctionCheck) bool { return check.WasListed })
 		if len(checks) == 0 || wasListed || wake.Sleep(s.life, pause) != nil {
 			return
 		}
