@@ -108,8 +108,12 @@ export class Calls {
   #once(call, decide) {
     return this.database.transaction(async (tx) => {
       const row = (await this.#start(tx, call)) ?? (await this.#finish(tx, call, await decide(tx)));
-      if (!row) throw new Error("the function has ended its own transaction: leave COMMIT and ROLLBACK to the kit");
-      return row;
+      if (row) {
+        return row;
+      }
+      // What the function wrote after its ROLLBACK is committed. So is this row, which keeps it from running again.
+      await this.#start(tx, call);
+      throw new Error("the function has ended its own transaction: leave COMMIT and ROLLBACK to the kit");
     });
   }
 

@@ -95,6 +95,8 @@ def _once(database: Database, call: Call, decide: Callable[[], Row]) -> Row:
     with database.transaction():
         row = _start(database, call) or _finish(database, call, decide())
         if not row:
+            # What the function wrote after its ROLLBACK is committed. So is this row, which keeps it from running again.
+            _start(database, call)
             raise RuntimeError("the function has ended its own transaction: leave COMMIT and ROLLBACK to the kit")
         return row
 
