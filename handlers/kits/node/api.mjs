@@ -48,7 +48,9 @@ const hasEnded = (run) => run.state !== "running" && run.state !== "rolling_back
  * @returns {Promise<Run>}
  */
 export async function waitFor({ url, token }, key, step, timeoutMs) {
-  if (!url) throw new Error("the application does not know comanda's address: set COMANDA_URL");
+  if (!url) {
+    throw new Error("the application does not know comanda's address: set COMANDA_URL");
+  }
   const deadline = performance.now() + timeoutMs;
   /** @type {Run | undefined} */
   let run;
@@ -57,7 +59,9 @@ export async function waitFor({ url, token }, key, step, timeoutMs) {
     const query = new URLSearchParams({ key, wait: `${waitMs}ms`, ...(step && { step }) });
     const page = await getPage(new URL(`${url.replace(/\/$/, "")}/api/runs?${query}`), token, waitMs + responseMs);
     run = page.items[0] ?? run;
-    if (run && (step ? page.has_step_result : hasEnded(run))) return run;
+    if (run && (step ? page.has_step_result : hasEnded(run))) {
+      return run;
+    }
 
     const stepIsLost = step && run && run.state !== "running";
     const isOver = performance.now() >= deadline;
@@ -78,7 +82,8 @@ export async function waitFor({ url, token }, key, step, timeoutMs) {
  */
 async function getPage(url, token, timeoutMs) {
   const headers = new Headers(token ? { Authorization: `Bearer ${token}` } : {});
-  let response, text;
+  let response;
+  let text;
   try {
     response = await fetch(url, { headers, redirect: "manual", signal: AbortSignal.timeout(timeoutMs) });
     text = await response.text();
@@ -86,8 +91,12 @@ async function getPage(url, token, timeoutMs) {
     const { cause, message } = /** @type {Error} */ (error);
     return { items: [], detail: `comanda can't be reached (${cause ?? message})` };
   }
-  if (response.ok) return parse(text);
+  if (response.ok) {
+    return parse(text);
+  }
   const detail = `comanda has responded with ${response.status}: ${text.trim().slice(0, 500)}`;
-  if (response.status >= 500 || response.status === 429) return { items: [], detail };
+  if (response.status >= 500 || response.status === 429) {
+    return { items: [], detail };
+  }
   throw new Error(detail);
 }

@@ -43,7 +43,9 @@ const sqlRead = `SELECT state, response FROM comanda_calls WHERE key = $1`;
  */
 function done(value) {
   const response = stringify(value);
-  if (Buffer.byteLength(response) > mostResultBytes) throw new RangeError("the result is over 64 KiB: return less, such as an id");
+  if (Buffer.byteLength(response) > mostResultBytes) {
+    throw new RangeError("the result is over 64 KiB: return less, such as an id");
+  }
   return { state: "done", response };
 }
 
@@ -53,7 +55,9 @@ function done(value) {
  * @returns {Row}
  */
 function rejected(error) {
-  if (!(error instanceof Rejection)) throw error;
+  if (!(error instanceof Rejection)) {
+    throw error;
+  }
   return { state: "rejected", response: stringify({ error: error.message.slice(0, 1000) || "rejected" }) };
 }
 
@@ -87,7 +91,9 @@ export class Calls {
    */
   async runOutside(call, work) {
     const earlier = await this.database.transaction((tx) => this.#start(tx, call));
-    if (earlier && earlier.state !== "started") return earlier;
+    if (earlier && earlier.state !== "started") {
+      return earlier;
+    }
     const outcome = await Promise.resolve().then(work).then(done, rejected);
     return this.database.transaction(async (tx) => (await this.#finish(tx, call, outcome)) ?? this.#read(tx, call));
   }

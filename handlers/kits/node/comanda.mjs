@@ -62,7 +62,9 @@ export class Comanda {
 
   /** @type {import("./route.mjs").Route["functions"]["set"]} */
   #define = (name, run) => {
-    if (this.#functions.has(name)) throw new Error(`the effect ${name} has two functions`);
+    if (this.#functions.has(name)) {
+      throw new Error(`the effect ${name} has two functions`);
+    }
     return this.#functions.set(name, run);
   };
 
@@ -111,7 +113,9 @@ export class Comanda {
    * @param {Ticket} ticket
    */
   async add(tx, effect, payload, { key, aggregateId, notBefore }) {
-    if (typeof key !== "string" || key === "") throw new TypeError("a ticket needs a key, such as checkout:7");
+    if (typeof key !== "string" || key === "") {
+      throw new TypeError("a ticket needs a key, such as checkout:7");
+    }
     const values = [String(aggregateId ?? [...key].slice(0, 100).join("")), effect, stringify(payload ?? {}), key];
     const [column, value] = notBefore ? [", not_before", `, ${BigInt(notBefore.getTime())}`] : ["", ""];
     const sql = `INSERT INTO ${this.#database.outbox} (aggregate_id, effect_type, payload, idempotency_key${column})

@@ -42,7 +42,9 @@ export function pgDatabase(pool, { outbox = "comanda.outbox", timeoutMs = 60_000
       // A function that has lost its transaction must not write into the next one on the same connection.
       const tx = new Proxy(client, {
         get(target, name) {
-          if (name === "query" && !isOpen) throw new Error("this transaction has ended: await each of its queries");
+          if (name === "query" && !isOpen) {
+            throw new Error("this transaction has ended: await each of its queries");
+          }
           return typeof target[name] === "function" ? target[name].bind(target) : target[name];
         },
       });
@@ -50,7 +52,9 @@ export function pgDatabase(pool, { outbox = "comanda.outbox", timeoutMs = 60_000
         const result = await Promise.race([client.query(`BEGIN; ${endIdleTransaction(timeoutMs)}`).then(() => work(tx)), lost]);
         isOpen = false;
         const { command } = await client.query("COMMIT");
-        if (command !== "COMMIT") throw new Error("PostgreSQL has rolled the transaction back, since one of its statements failed");
+        if (command !== "COMMIT") {
+          throw new Error("PostgreSQL has rolled the transaction back, since one of its statements failed");
+        }
         return result;
       } catch (error) {
         isOpen = false;

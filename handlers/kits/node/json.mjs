@@ -14,12 +14,20 @@ const significantDigits = (number) => number.replace(/[eE].*|[-.]/g, "").replace
  * @returns {any}
  */
 export function parse(text) {
-  if (!/\d(?:[\d.]{15}|[eE])/.test(text)) return JSON.parse(text); // a number holds any 15 digits
+  if (!/\d(?:[\d.]{15}|[eE])/.test(text)) {
+    return JSON.parse(text); // a number holds any 15 digits
+  }
   const marked = text.replace(stringOrNumber, (token) => {
-    if (token[0] === '"') return token;
+    if (token[0] === '"') {
+      return token;
+    }
     const number = Number(token);
-    if (/^-?\d+$/.test(token)) return Number.isSafeInteger(number) ? token : `"${bigMark}${token}"`;
-    if (significantDigits(String(number)) === significantDigits(token)) return token;
+    if (/^-?\d+$/.test(token)) {
+      return Number.isSafeInteger(number) ? token : `"${bigMark}${token}"`;
+    }
+    if (significantDigits(String(number)) === significantDigits(token)) {
+      return token;
+    }
     throw new RangeError(`JavaScript would round the number ${token.slice(0, 50)}: send it as a string`);
   });
   const isMarked = (/** @type {unknown} */ value) => typeof value === "string" && value.startsWith(bigMark);
@@ -32,7 +40,9 @@ export function parse(text) {
  */
 export function stringify(value) {
   const text = JSON.stringify(value ?? null, (name, member) => {
-    if (typeof member === "bigint") return bigMark + member;
+    if (typeof member === "bigint") {
+      return bigMark + member;
+    }
     const isNoNumber = typeof member === "number" && !Number.isFinite(member);
     const isCode = typeof member === "function" || typeof member === "symbol";
     if (isNoNumber || isCode || [Map, Set, Promise, Error].some((type) => member instanceof type)) {

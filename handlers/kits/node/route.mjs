@@ -32,16 +32,22 @@ const failure = (status, error) => ({ status, headers: json, body: stringify({ e
  * @returns {Promise<Reply>}
  */
 export async function respond(route, { method, header, chunks }) {
-  if (method !== "POST") return failure(405, "this is comanda's route, which takes only a POST");
+  if (method !== "POST") {
+    return failure(405, "this is comanda's route, which takes only a POST");
+  }
   /** @type {Call | undefined} */
   let call;
   let isSigned = false;
   try {
     const secrets = readSecrets(route.secret);
     const body = await readBody(chunks);
-    if (!body) return failure(413, "the body is over 4 MiB");
+    if (!body) {
+      return failure(413, "the body is over 4 MiB");
+    }
     const fault = signatureFault(secrets, header, body);
-    if (fault) return failure(401, fault);
+    if (fault) {
+      return failure(401, fault);
+    }
     isSigned = true;
 
     const message = parse(body.toString());
@@ -62,19 +68,29 @@ export async function respond(route, { method, header, chunks }) {
  * @param {unknown} payload
  */
 async function dispatch(route, action, call, payload) {
-  if (action === "list") return marked(200, "listed", stringify({ functions: [...route.functions.keys()].sort() }));
+  if (action === "list") {
+    return marked(200, "listed", stringify({ functions: [...route.functions.keys()].sort() }));
+  }
   const hasNames = typeof call.name === "string" && typeof call.key === "string" && call.key !== "";
   if (hasNames && action === "lookup") {
     const { state, response } = await route.lookUp(call);
     return marked(200, state === "started" ? "unclear" : state, response);
   }
-  if (!hasNames || action !== "call") return failure(400, "the kit does not know this request: list the effect in the table [app]");
+  if (!hasNames || action !== "call") {
+    return failure(400, "the kit does not know this request: list the effect in the table [app]");
+  }
 
   const run = route.functions.get(call.name);
-  if (!run) return failure(425, `the application has no function ${call.name}`);
+  if (!run) {
+    return failure(425, `the application has no function ${call.name}`);
+  }
   const { state, response } = await run(call, payload);
-  if (state === "absent") return failure(503, "this request was signed before a lookup that found no outcome");
-  if (state === "started") return failure(500, "this key was begun outside a transaction, and has no outcome: see what the function did");
+  if (state === "absent") {
+    return failure(503, "this request was signed before a lookup that found no outcome");
+  }
+  if (state === "started") {
+    return failure(500, "this key was begun outside a transaction, and has no outcome: see what the function did");
+  }
   return marked(state === "done" ? 200 : 422, state, response);
 }
 
@@ -87,7 +103,9 @@ async function readBody(chunks) {
   let size = 0;
   for await (const chunk of chunks) {
     size += chunk.length;
-    if (size > mostBodyBytes) return undefined;
+    if (size > mostBodyBytes) {
+      return undefined;
+    }
     parts.push(chunk);
   }
   return Buffer.concat(parts);
@@ -98,7 +116,11 @@ async function readBody(chunks) {
  * @param {import("node:http").IncomingMessage & { body?: unknown }} request
  */
 export async function* chunksOf(request) {
-  if (Buffer.isBuffer(request.body) || typeof request.body === "string") yield Buffer.from(request.body);
-  else if (!request.readableEnded) yield* request.iterator({ destroyOnReturn: false });
-  else throw new Error("a middleware has parsed the body, so its signature can't be checked: add comanda's route before that middleware");
+  if (Buffer.isBuffer(request.body) || typeof request.body === "string") {
+    yield Buffer.from(request.body);
+  } else if (!request.readableEnded) {
+    yield* request.iterator({ destroyOnReturn: false });
+  } else {
+    throw new Error("a middleware has parsed the body, so its signature can't be checked: add comanda's route before that middleware");
+  }
 }

@@ -30,7 +30,9 @@ export function signatureFault(secrets, header, body) {
     const right = Buffer.from(`v1,${digest}`);
     return given.some((signature) => signature.length === right.length && timingSafeEqual(signature, right));
   });
-  if (!isSigned) return "the signature is wrong: give comanda and the application the same secret";
+  if (!isSigned) {
+    return "the signature is wrong: give comanda and the application the same secret";
+  }
   const isRecent = Math.abs(Date.now() / 1000 - Number(signedAt)) <= toleranceSeconds;
   return isRecent ? "" : "the signature's time is over five minutes from the application's: check both clocks";
 }

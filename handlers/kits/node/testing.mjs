@@ -28,13 +28,17 @@ import { programPath } from "./program.mjs";
  * @returns {Promise<Dev>}
  */
 export async function startDev(comanda, { database, config = "comanda.toml", responses }) {
-  if (!database) throw new TypeError("startDev needs the test's database");
+  if (!database) {
+    throw new TypeError("startDev needs the test's database");
+  }
   const program = programPath();
   const server = createServer(comanda.listener).listen(0, "127.0.0.1");
   await once(server, "listening");
   const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
   const flags = ["--addr", "127.0.0.1:0", "--config", config, "--app-db", database, "--app-url", `http://127.0.0.1:${port}/`];
-  if (responses) flags.push("--responses", JSON.stringify(responses));
+  if (responses) {
+    flags.push("--responses", JSON.stringify(responses));
+  }
   // It ends with its standard input, so it outlives no test.
   const child = spawn(program, ["dev", "--until-stdin-closes", ...flags]);
   let log = "";
@@ -62,13 +66,17 @@ export async function startDev(comanda, { database, config = "comanda.toml", res
   const control = async (path, { expect = [] } = {}) => {
     const response = await fetch(url + path, { method: "POST" });
     const reply = /** @type {{ problems?: Problem[], detail?: string, settings_error?: string }} */ (await response.json());
-    if (!response.ok || reply.settings_error) throw new Error(`comanda dev: ${reply.detail ?? reply.settings_error}`);
+    if (!response.ok || reply.settings_error) {
+      throw new Error(`comanda dev: ${reply.detail ?? reply.settings_error}`);
+    }
     const problems = reply.problems ?? [];
     const faults = [
       ...problems.filter(({ kind }) => !expect.includes(kind)).map(({ kind, key, detail }) => `${kind} ${key}: ${detail}`),
       ...expect.filter((kind) => !problems.some((problem) => problem.kind === kind)).map((kind) => `the expected ${kind} is not there`),
     ];
-    if (faults.length > 0) throw new Error(faults.join("\n"));
+    if (faults.length > 0) {
+      throw new Error(faults.join("\n"));
+    }
     return problems;
   };
   return {

@@ -63,7 +63,7 @@ _READ = "SELECT state, response FROM comanda_calls WHERE key = %s"
 
 
 def run_in_transaction(database: Database, call: Call, work: Callable[[], object]) -> Row:
-    """Commits a function's writes with its outcome. A rejection is stored after the rollback, unless a repeat has got in between."""
+    """Commits a function's writes with its outcome. A rejection is stored after the rollback, unless a repeat has come first."""
     try:
         return _once(database, call, lambda: _done(work()))
     except Rejection as error:

@@ -19,7 +19,9 @@ class Comanda:
     COMANDA_APP_SECRET, COMANDA_URL and COMANDA_TOKEN.
     """
 
-    def __init__(self, database: Database, *, secret: str | None = None, url: str | None = None, token: str | None = None) -> None:
+    def __init__(
+        self, database: Database, *, secret: str | None = None, url: str | None = None, token: str | None = None
+    ) -> None:
         self.database = database
         self.secret = secret or os.environ.get("COMANDA_APP_SECRET")
         self.url = url or os.environ.get("COMANDA_URL")
@@ -27,11 +29,11 @@ class Comanda:
         self._functions: dict[str, Callable[[Call, Any], Row]] = {}
 
     def transactional(self, name: str) -> Callable[[Work], Work]:
-        """Serves an effect by a function (payload, call) that writes only to the database. Its writes commit once, with its result."""
+        """Serves an effect by a function (payload, call) whose writes to the database commit once, with its result."""
         return self._define(name, run_in_transaction)
 
     def external(self, name: str) -> Callable[[Work], Work]:
-        """Serves an effect by a function (payload, call) that calls an outside service. It may run twice, so give call.key to that service."""
+        """Serves an effect by a function (payload, call) that may run twice, and gives call.key to an outside service."""
         return self._define(name, run_outside)
 
     def _define(self, name: str, run: Callable[[Database, Call, Callable[[], object]], Row]) -> Callable[[Work], Work]:
@@ -52,7 +54,9 @@ class Comanda:
         """The route, for any framework. `header` takes a name in lower case, and `read` returns the body up to a size."""
         return respond(self.database, self._functions, self.secret, method, lambda name: header(name) or "", read)
 
-    def add(self, effect: str, payload: object, *, key: str, aggregate_id: object = None, not_before: datetime | None = None) -> bool:
+    def add(
+        self, effect: str, payload: object, *, key: str, aggregate_id: object = None, not_before: datetime | None = None
+    ) -> bool:
         """Adds a ticket in the caller's transaction. Returns False if its key is taken.
 
         `aggregate_id` says what the ticket belongs to. The default is the key's first 100 characters.
@@ -71,12 +75,14 @@ class Comanda:
             ON CONFLICT (idempotency_key) DO NOTHING RETURNING idempotency_key"""
         return len(self.database.query(sql, list(row.values()))) > 0
 
-    def start(self, workflow: str, input: object, *, key: str, aggregate_id: object = None, not_before: datetime | None = None) -> bool:
+    def start(
+        self, workflow: str, input: object, *, key: str, aggregate_id: object = None, not_before: datetime | None = None
+    ) -> bool:
         """Starts a run when the caller's transaction commits. `key` is the run's key."""
         return self.add(workflow, input, key=key, aggregate_id=aggregate_id, not_before=not_before)
 
     def signal(self, run: str, signal: str, data: object, *, key: str, aggregate_id: object = None) -> bool:
-        """Signals a run. Build `key` from the event's id, so that a repeated webhook adds nothing and a second payment is noticed."""
+        """Signals a run. Build `key` from the event's id, so that only a repeat of that event adds nothing."""
         return self.add("comanda.signal", {"run": run, "signal": signal, "data": data}, key=key, aggregate_id=aggregate_id)
 
     def cancel(self, run: str, *, key: str | None = None, aggregate_id: object = None) -> bool:

@@ -23,7 +23,12 @@ class Reply(NamedTuple):
 
 
 def respond(
-    database: Database, functions: Functions, secret: str | None, method: str, header: Callable[[str], str], read: Callable[[int], bytes]
+    database: Database,
+    functions: Functions,
+    secret: str | None,
+    method: str,
+    header: Callable[[str], str],
+    read: Callable[[int], bytes],
 ) -> Reply:
     if method != "POST":
         return _failure(405, "this is comanda's route, which takes only a POST")
@@ -41,8 +46,9 @@ def respond(
         return _dispatch(database, functions, message.get("action"), call, message.get("payload"))
     except Exception as error:
         _log.exception("%s has failed", call.name if call else "a request")
-        # Anybody may have sent a request whose signature was not checked.
-        return _failure(500, f"{type(error).__name__}: {error}"[:1000] if call else "the request could not be checked: see the application's log")
+        if not call:  # anybody may have sent a request whose signature was not checked
+            return _failure(500, "the request could not be checked: see the application's log")
+        return _failure(500, f"{type(error).__name__}: {error}"[:1000])
 
 
 def _dispatch(database: Database, functions: Functions, action: object, call: Call, payload: object) -> Reply:
