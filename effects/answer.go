@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"comanda/schema/charset"
+	"comanda/schema/effect"
 	"comanda/schema/retryafter"
 	"comanda/schema/translate"
 	"comanda/store/outbox"
@@ -39,7 +40,7 @@ type answer struct {
 	object           map[string]json.RawMessage // nil when the body is not one JSON object
 	json             bool                       // it is JSON of some kind
 	ambiguous        bool                       // it is an object that names a member twice, and may say anything
-	misleadsDialect  bool                       // it is ambiguous also for an effect's own expressions, which tell "id" from "ID"
+	isOfKit          bool                       // a header has its outcome, and its body is a function's value, which says nothing to comanda
 	hasDialectReason bool                       // the dialect has picked its reason from the body
 	retryAfter       time.Duration
 	location         string   // of a redirect, without its query; it may hold a secret
@@ -94,7 +95,7 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		a.json = a.object != nil || json.Valid(a.body)
 	}
 	a.ambiguous = a.json && a.object == nil && a.beginsAsObject()
-	a.misleadsDialect = a.ambiguous && (!t.isOwnEffect() || !t.hasAnswer() || repeatsName(a.body))
+	a.isOfKit = t.isKit() && a.header.Get(effect.OutcomeHeader) != ""
 	dialect, explains := t.conf.Dialect.(interface{ Cause(int, []byte) string })
 	if explains && !a.ok() {
 		a.cause = dialect.Cause(a.status, a.body)
@@ -151,16 +152,6 @@ func object(body []byte) map[string]json.RawMessage {
 		return nil
 	}
 	return o
-}
-
-// repeatsName reports whether two members of an object have exactly the same name.
-func repeatsName(body []byte) bool {
-	members, _, err := objectMembers(body)
-	names := make(map[string]bool, len(members))
-	for _, m := range members {
-		names[m.name] = true
-	}
-	return err != nil || len(names) < len(members)
 }
 
 // dateHeader is the Date of a gateway's response in Unix milliseconds, or 0. What is no JSON may be a proxy's page.

@@ -56,7 +56,7 @@ func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (none outbox.V
 
 // readable reports whether a dialect may judge an answer: whole, and JSON or empty. A captive portal answers 200 too.
 func (a *answer) readable() bool {
-	return a.isWhole() && !a.misleadsDialect && (a.json || a.isBlank())
+	return a.isWhole() && (!a.ambiguous || a.isOfKit) && (a.json || a.isBlank())
 }
 
 // told returns a verdict's name, reason and receipt, fit for a ticket's story. An expression that failed gives the verdict "unknown".
@@ -138,7 +138,7 @@ func withEvidence(r outbox.Reply, e outbox.Evidence, receipt string) outbox.Repl
 
 // tellVerdict is weighVerdict for the answer to a lookup, which is JSON and does not concern the request.
 func (t *Target) tellVerdict(a *answer, o outbox.Outgoing, f outbox.Finding) (outbox.Finding, bool) {
-	if a.misleadsDialect {
+	if a.ambiguous && !a.isOfKit {
 		return f, true
 	}
 	verdict, err := t.conf.Dialect.Found(o, a.status, a.header, a.body)
@@ -150,7 +150,7 @@ func (t *Target) tellVerdict(a *answer, o outbox.Outgoing, f outbox.Finding) (ou
 		f.Next = verdict.Next
 	}
 	if is == "" {
-		return f, a.ambiguous
+		return f, false
 	}
 	f = f.Saying(before(remarkOfLookup, reason))
 	statusAllowsVerdict := a.ok() || (a.status == http.StatusNotFound && is == "absent")

@@ -8,6 +8,12 @@ import (
 	"comanda/schema/effect"
 )
 
+// isKit reports whether the target is an application's kit.
+func (t *Target) isKit() bool {
+	dialect, canTell := t.conf.Dialect.(interface{ IsKit() bool })
+	return canTell && dialect.IsKit()
+}
+
 // Functions asks an application's route for the names of its functions.
 func (t *Target) Functions(ctx context.Context) ([]string, error) {
 	q, err := t.conf.Dialect.Trial()

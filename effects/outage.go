@@ -21,7 +21,7 @@ func (a *answer) miss() outbox.Evidence {
 	switch {
 	case a.status >= 500, a.ok() && brokeOff:
 		return outbox.NotSent
-	case a.ok():
+	case a.ok() && !a.isOfKit:
 		miss, _ := a.outageWithin()
 		return miss
 	}

@@ -149,7 +149,7 @@ func (t *Target) weighStrictly(a *answer, s statement, r outbox.Reply) outbox.Re
 	switch {
 	case t.onlyAccepts(a) && a.isBlank():
 		return s.reply(r, outbox.Accepted)
-	case !a.isObject() && t.isOwnEffect() && t.hasAnswer(): // the advice below would pass that expression by
+	case !a.isObject() && t.isKit(): // with the advice below, a catch-all page would make each call done
 		return r
 	case !a.isObject():
 		return r.Saying(after(r.Reason(), remarkAcceptAny))

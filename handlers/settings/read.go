@@ -35,7 +35,7 @@ func (l CommandLine) Read(draft *config.File) (c ServeConfig, file *config.File,
 }
 
 // ReadOffline is Read for a command that sends nothing, and so must work in a shell that lacks the server's variables. It
-// leaves out each effect whose url-env or token-env is not set, so the result must never start a server.
+// leaves out each effect whose url-env, token-env or secret-env is not set, so the result must never start a server.
 func (l CommandLine) ReadOffline() (c ServeConfig, file *config.File, err error) {
 	return l.read(nil, withoutUnsetAddresses)
 }
@@ -47,6 +47,9 @@ func withoutUnsetAddresses(file *config.File) *config.File {
 	part := *file
 	part.Targets = slices.DeleteFunc(slices.Clone(file.Targets), func(t config.Target) bool {
 		if _, err := file.TokenFromEnv(t); err != nil {
+			return true
+		}
+		if _, err := file.SignerFromEnv(t); err != nil {
 			return true
 		}
 		if t.Config.URLEnv == "" {

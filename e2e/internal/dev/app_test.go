@@ -86,7 +86,8 @@ func withRoute(t *testing.T, effects string) (*running, *route) {
 func TestValueOfAFunctionIsItsResult(t *testing.T) {
 	t.Parallel()
 	d, r := withRoute(t, `"work"`)
-	values := []string{`null`, `"error"`, `[]`, `{"status":"declined"}`, `{"error":"none"}`, `{"data":{"status":"pending"}}`, `{"ID":2,"id":1}`}
+	values := []string{`null`, `"error"`, `[]`, `{"status":"declined"}`, `{"error":"none"}`, `{"data":{"status":"pending"}}`, `{"ID":2,"id":1}`,
+		`{"errors":[{"message":"Internal error"}]}`}
 	for i, value := range values {
 		done := kitReply{200, "done", value}
 		for way, call := range map[string]kitReply{"call": done, "lookup": {500, "", `{"error":"lost"}`}} {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"comanda/schema/effect"
 )
@@ -29,15 +30,17 @@ func ProtocolKeys(name string) map[string]any {
 		"accept": "json", // so a 200 or a 400 in plain text decides nothing
 		"answer": `{ is: (.headers["comanda-outcome"] // "unknown"), says: (if .status >= 300 then .body.error? // "" elif .headers["comanda-outcome"] then "" else "this is no response of the kit: check the route" end) }`,
 		// A lookup leaves a fence, so its "absent" needs no control query.
-		"found":         `.headers["comanda-outcome"] as $is | { is: (if $is == "absent" then "unchanged" else $is // "offline" end), says: (if $is == "rejected" then .body.error else "" end) }`,
+		"found":         `.headers["comanda-outcome"] as $is | { is: (if $is == "absent" then "unchanged" else $is end), says: (if $is == "rejected" then .body.error else "" end) }`,
 		"lookup-result": ".body",
 
 		"key-ttl":            "8760h",
 		"remembers-refusals": true,
-		// A signature's time is in whole seconds. After this grace, the fence's second is later than that of each earlier send.
-		"lookup-grace": "2s",
+		"lookup-grace":       leastGrace.String(),
 	}
 }
+
+// A signature's time is in whole seconds. After leastGrace, a fence's second is later than that of each earlier send.
+const leastGrace = 2 * time.Second
 
 // appConcurrency is lower than that of other effects, since each call takes a connection to the application's database.
 const appConcurrency = int64(16)
@@ -96,14 +99,33 @@ func (d *decoder) app(value any, flags []Flag, f *File) (app application) {
 	return app
 }
 
-// withTables adds an empty table for each of the application's effects that has none.
+// withTables gives each of the application's effects one table. One that has only headers was taken for a part of a name.
 func (app application) withTables(tables []EffectTable) []EffectTable {
 	for _, name := range app.effects {
-		if !slices.ContainsFunc(tables, func(t EffectTable) bool { return t.Name() == name }) {
-			tables = append(tables, EffectTable{Path: []string{name}, Value: map[string]any{}})
+		if slices.ContainsFunc(tables, func(t EffectTable) bool { return t.Name() == name }) {
+			continue
 		}
+		own := map[string]any{}
+		tables = slices.DeleteFunc(tables, func(t EffectTable) bool {
+			if t.OwnerName() == name {
+				own[t.Path[len(t.Path)-1]] = t.Value
+			}
+			return t.OwnerName() == name
+		})
+		tables = append(tables, EffectTable{Path: []string{name}, Value: own})
 	}
 	return tables
+}
+
+// checkOverrides refuses the values with which a page would pass for a response, or a late request for a new one.
+func (d *decoder) checkOverrides(path, name string, table map[string]any) {
+	if table["accept"] != "json" {
+		d.problems.add(d.keyLines.line(at(path, "accept")), "%s: only the kit's responses count for an effect of [app]: leave accept out", name)
+	}
+	grace, err := time.ParseDuration(fmt.Sprint(table["lookup-grace"]))
+	if err == nil && grace < leastGrace {
+		d.problems.add(d.keyLines.line(at(path, "lookup-grace")), "%s: an effect of [app] needs a lookup-grace of at least %s", name, leastGrace)
+	}
 }
 
 // expansion returns the keys that one of the application's effects gets beside those of its own table. Headers are joined.

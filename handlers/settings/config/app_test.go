@@ -54,6 +54,8 @@ lookup-url = "https://other.example/{key}"
 
 func TestProblemsOfApp(t *testing.T) {
 	for text, want := range map[string]string{
+		appHead + "effects = [\"a\", \"b\"]\naccept = \"any\"":           "line 5: a: only the kit's responses count",
+		appHead + "effects = [\"a\"]\n[effect.a]\nlookup-grace = \"0s\"": "line 6: a: an effect of [app] needs a lookup-grace",
 		"app = 5":                        "line 1: write one table [app]",
 		appHead:                          "line 1: [app] needs the names",
 		appHead + `effects = "a"`:        "line 4: [app] needs the names",
@@ -79,5 +81,23 @@ func TestAppDBMayStandInApp(t *testing.T) {
 	f, err := Read(write(t, "[app]\ndb = \"app.db\""), appFlags())
 	if err != nil || f.Settings["app-db"].Text() != "app.db" || len(f.Targets) > 0 {
 		t.Errorf("got %v, %v", f.Settings, err)
+	}
+}
+
+func TestOwnTableMayHaveOnlyHeaders(t *testing.T) {
+	f, err := Read(write(t, appHead+"effects = [\"mail.send\"]\n[effect.mail.send]\nheaders = { X-Team = \"mail\" }"), appFlags())
+	if err != nil || len(f.Targets) != 1 || f.Targets[0].Config.Headers["X-Team"] != "mail" {
+		t.Errorf("got %v, %v", f.Targets, err)
+	}
+}
+
+func TestMisplacedSecretIsNotKeptForShow(t *testing.T) {
+	for _, line := range []string{`secret-env = "whsec_1"`, `secret = "whsec_1"`, `token-env = "whsec_1"`} {
+		f, _ := Read(write(t, "[app]\nurl = \"http://127.0.0.1:9/\"\neffects = [\"a\", \"b\"]\n"+line), appFlags())
+		for _, effect := range f.Targets {
+			if strings.Contains(fmt.Sprint(effect.FromApp, effect.Config), "whsec_1") {
+				t.Errorf("%s is kept in %s", line, effect.Name)
+			}
+		}
 	}
 }

@@ -81,7 +81,7 @@ func (d *decoder) effect(table EffectTable, app application, defaults map[string
 		}
 	}
 	if isTable && slices.Contains(app.effects, t.Name) {
-		if len(own) == 0 {
+		if d.keyLines[path] == 0 {
 			d.keyLines[path] = d.keyLines.line(at(appTable, "effects"))
 		}
 		t.FromApp = app.expansion(t.Name, own)
@@ -99,6 +99,16 @@ func (d *decoder) effect(table EffectTable, app application, defaults map[string
 	earlier := d.problems.List
 	d.problems.List = nil
 	t = d.target(path, "effect", t, table.Value, flags, f)
+	if t.FromApp != nil {
+		d.checkOverrides(path, t.Name, own)
+	}
+	// A value with a fault may be a secret in the wrong place, so `config check` must not show it.
+	hasFault := func(key string, _ any) bool {
+		line := d.keyLines.line(at(path, key))
+		return slices.ContainsFunc(d.problems.List, func(p Problem) bool { return p.Line == line })
+	}
+	maps.DeleteFunc(t.FromApp, hasFault)
+	maps.DeleteFunc(t.Inherited, hasFault)
 	added := slices.DeleteFunc(d.problems.List, func(p Problem) bool { return reported[p.Line] })
 	d.problems.List = append(earlier, added...)
 	return t

@@ -17,6 +17,14 @@ type EffectTable struct {
 // Name is the effect's name, which both spellings share.
 func (t EffectTable) Name() string { return strings.Join(t.Path, ".") }
 
+// OwnerName is Name, or for a table such as [effect.mail.headers] the name of the effect whose key it may be.
+func (t EffectTable) OwnerName() string {
+	if last := len(t.Path) - 1; last > 0 && slices.Contains(tableKeys, t.Path[last]) {
+		return strings.Join(t.Path[:last], ".")
+	}
+	return t.Name()
+}
+
 // EffectTables lists the effects in the decoded table [effect]. A table that holds nothing but tables is a part of their names.
 func EffectTables(tables map[string]any, under ...string) (all []EffectTable) {
 	for _, key := range slices.Sorted(maps.Keys(tables)) {

@@ -63,7 +63,12 @@ func (d document) tables(kind string) (all []table) {
 	switch {
 	case kind == Effect:
 		named, _ := d[kind].(map[string]any)
+		app, _ := d["app"].(map[string]any)
+		ofApp, _ := app["effects"].([]any)
 		for _, effect := range config.EffectTables(named) {
+			if slices.Contains(ofApp, any(effect.OwnerName())) { // a form could send the secrets of [app] to another address
+				continue
+			}
 			t := d.table(append([]string{kind}, effect.Path...)...)
 			t.name = effect.Name()
 			t.defaults = d.table("effect-defaults").values

@@ -221,7 +221,7 @@ func (d *Dialect) request(address, formula string, t ticket) (l outbox.Request, 
 			return l, err
 		}
 		l.Method = http.MethodPost
-		if l.Header["Content-Type"] != effect.KitType {
+		if !d.IsKit() {
 			l.Header["Content-Type"] = "application/json"
 		}
 		if l.Body, err = asJSON(formula, body); err != nil {
@@ -369,6 +369,9 @@ func (d *Dialect) Found(o outbox.Outgoing, status int, h http.Header, body []byt
 	}
 	return d.word("found", t, status, h, body)
 }
+
+// IsKit reports whether the table speaks to an application's kit.
+func (d *Dialect) IsKit() bool { return d.Config.Headers["Content-Type"] == effect.KitType }
 
 // HasAnswer reports whether the table judges the answers to its sends itself.
 func (d *Dialect) HasAnswer() bool { return d.Config.Answer != "" }

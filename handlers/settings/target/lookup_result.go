@@ -27,7 +27,7 @@ func (d *Dialect) LookupResult(o outbox.Outgoing, status int, h http.Header, bod
 	if err != nil {
 		return nil, err
 	}
-	isNullItself := d.Config.LookupResult == ".body" && string(bytes.TrimSpace(body)) == "null"
+	isNullItself := d.IsKit() && string(bytes.TrimSpace(body)) == "null"
 	if result == nil && !isNullItself { // jq gives null for a field that is not there, and the next step must not go out with that
 		return nil, errors.New("lookup-result gave null: compare it with the lookup's response")
 	}
