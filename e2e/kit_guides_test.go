@@ -46,11 +46,12 @@ func TestKitGuides(t *testing.T) {
 			`await tx.query("UPDATE orders SET status = 'paid'`, `throw new Error("planted"); `)
 
 		r.followUpTo("## Go live")
-		e2etest.Await(t, shop, "SELECT status, stock FROM public.orders JOIN public.products USING (sku)", "paid | 9")
+		const order = "SELECT status, stock FROM public.orders JOIN public.products USING (sku)"
+		e2etest.Await(t, shop+"_dev", order, "paid | 9")
 
 		r.followUpTo("## Prisma")
-		r.checkProduction("2")
-		e2etest.Await(t, shop, "SELECT status, stock FROM public.orders JOIN public.products USING (sku) WHERE id = 2", "paid | 8")
+		r.checkProduction()
+		e2etest.Await(t, shop, order, "paid | 9")
 	})
 
 	t.Run("python", func(t *testing.T) {
@@ -69,7 +70,7 @@ func TestKitGuides(t *testing.T) {
 		r.followUpTo("## On PostgreSQL")
 		addMugs, _, _ := strings.Cut(blockWith(t, pythonGuide, "manage.py shell"), "\n")
 		r.enter(addMugs)
-		r.checkProduction("1")
+		r.checkProduction()
 		e2etest.Await(t, shop, order, "paid | 9")
 
 		r.enter(r.changes.Replace(`psql postgres://postgres@127.0.0.1:5432 -c 'CREATE ROLE shop CREATEDB LOGIN'`))
@@ -150,13 +151,13 @@ func (r *kitReader) checkMistakes(test, functions, routes, statement, throw stri
 }
 
 // checkProduction buys and pays an order, and checks that the application's token is limited.
-func (r *kitReader) checkProduction(order string) {
+func (r *kitReader) checkProduction() {
 	site := r.onFreePorts("http://127.0.0.1:8000")
 	response, body := e2etest.Ask(r.t, "POST", site+"/orders", `{"sku":"mug"}`, "Content-Type", "application/json")
 	if response.StatusCode != http.StatusCreated {
 		r.t.Fatalf("an order gets %d %s", response.StatusCode, body)
 	}
-	e2etest.Ask(r.t, "POST", site+"/payments", `{"id":"pay_2","order":`+order+`}`, "Content-Type", "application/json")
+	e2etest.Ask(r.t, "POST", site+"/payments", `{"id":"pay_2","order":1}`, "Content-Type", "application/json")
 	response, body = e2etest.Ask(r.t, "POST", site+"/orders", `{"sku":"plate"}`, "Content-Type", "application/json")
 	if response.StatusCode != http.StatusConflict {
 		r.t.Errorf("an order without stock gets %d %s", response.StatusCode, body)

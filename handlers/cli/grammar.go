@@ -203,7 +203,7 @@ type ticketsCmd struct {
 type targetsCmd struct {
 	List   targetListCmd   `cmd:"" help:"List the targets with their state."`
 	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a lookup is sent."`
-	Check  targetCheckCmd  `cmd:"" help:"Check that your application has its functions. With --payload, test whether a service honours idempotency keys. Those requests are real, and no ticket is written. The exit code is 0 only if the responses support the effect's settings."`
+	Check  targetCheckCmd  `cmd:"" help:"Test whether your service honours idempotency keys. Without --payload, only check that your application has its functions. With it, the requests are real, and no ticket is written. The exit code is 0 only if the responses support the effect's settings."`
 	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
 	Resume targetResumeCmd `cmd:"" help:"Resume sending to a target. This ends its pause, its hold, and the waits of its tickets."`
 	Local  targetLocalCmd  `cmd:"" help:"Stop using a target's address, and only simulate its effects from now on."`

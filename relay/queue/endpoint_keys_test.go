@@ -27,7 +27,7 @@ var fieldOfKey = map[string]string{
 
 // A Go program builds these values itself, or writes a function.
 var keysWithoutField = strings.Fields(`preset path paths key send amend encode minor-units with needs-refs api-version url-env verbatim
-	payload-headers token-env client-file token-url scope token-auth secret-file ask-url ask also-url article-url refs test-url test
+	payload-headers token-env client-file token-url scope token-auth secret-env secret-file ask-url ask also-url article-url refs test-url test
 	answer lookup follow-url found key-form quote-key pending-for`)
 
 // A new key of an effect needs a field, or a place among those without one. TestReferenceHasEveryKey holds the page to the settings.

@@ -56,18 +56,18 @@ export async function waitFor({ url, token }, key, step, timeoutMs) {
   let run;
   for (;;) {
     const waitMs = Math.ceil(Math.min(Math.max(deadline - performance.now(), 0), longestPollMs));
-    const query = new URLSearchParams({ key, wait: `${waitMs}ms`, ...(step && { step }) });
+    const awaitsStep = step && run?.state !== "rolling_back"; // a run has its error only at its end
+    const query = new URLSearchParams({ key, wait: `${waitMs}ms`, ...(awaitsStep && { step }) });
     const page = await getPage(new URL(`${url.replace(/\/$/, "")}/api/runs?${query}`), token, waitMs + responseMs);
     run = page.items[0] ?? run;
     if (run && (step ? page.has_step_result : hasEnded(run))) {
       return run;
     }
 
-    const stepIsLost = step && run && run.state !== "running";
     const isOver = performance.now() >= deadline;
-    if (run?.waits_for || stepIsLost || page.pruned || isOver) {
+    if (run?.waits_for || (run && hasEnded(run)) || page.pruned || isOver) {
       const what = step ? `the step ${step} of ${key} has no result` : `the run ${key} has not ended`;
-      throw new WaitError(`${what}: ${page.detail ?? run?.summary}`, run);
+      throw new WaitError(`${what}: ${page.detail ?? run?.summary}${run?.error?.message ? ` (${run.error.message})` : ""}`, run);
     }
     await sleep(pauseMs);
   }
@@ -98,5 +98,5 @@ async function getPage(url, token, timeoutMs) {
   if (response.status >= 500 || response.status === 429) {
     return { items: [], detail };
   }
-  throw new Error(detail);
+  throw new Error(response.status === 401 ? `set COMANDA_TOKEN to a token of \`comanda token add\`, since ${detail}` : detail);
 }

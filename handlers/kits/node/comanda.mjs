@@ -112,9 +112,10 @@ export class Comanda {
    * @param {unknown} payload
    * @param {Ticket} ticket
    */
-  async add(tx, effect, payload, { key, aggregateId, notBefore }) {
+  async add(tx, effect, payload, ticket) {
+    const { key, aggregateId, notBefore } = ticket ?? {};
     if (typeof key !== "string" || key === "") {
-      throw new TypeError("a ticket needs a key, such as checkout:7");
+      throw new TypeError("a ticket needs a key: give the transaction first, and { key: \"checkout:7\" } last");
     }
     const values = [String(aggregateId ?? [...key].slice(0, 100).join("")), effect, stringify(payload ?? {}), key];
     const [column, value] = notBefore ? [", not_before", `, ${BigInt(notBefore.getTime())}`] : ["", ""];

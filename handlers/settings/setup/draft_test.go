@@ -44,3 +44,13 @@ func TestFormStatesTheKeyTTLOfANewVendor(t *testing.T) {
 		}
 	}
 }
+
+func TestEffectOfAppHasNoForm(t *testing.T) {
+	file, err := decode("[app]\neffects = ['a', 'b']\n[effect]\na.timeout = '5s'\nb.headers.X-A = 'b'\nc.url = 'https://c.example'")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all := file.tables(Effect); len(all) != 1 || all[0].name != "c" {
+		t.Errorf("the console would edit %v", all)
+	}
+}

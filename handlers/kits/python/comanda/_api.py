@@ -43,18 +43,20 @@ def wait_for(url: str | None, token: str | None, key: str, step: str | None, tim
     run: Run = {}
     while True:
         wait = min(max(deadline - time.monotonic(), 0), _LONGEST_POLL)
-        query = {"key": key, "wait": f"{math.ceil(wait * 1000)}ms"} | ({"step": step} if step else {})
+        query = {"key": key, "wait": f"{math.ceil(wait * 1000)}ms"}
+        if step and run.get("state") != "rolling_back":  # a run has its error only at its end
+            query["step"] = step
         page = _get_page(url, "/api/runs?" + urlencode(query), token, wait + _RESPONSE_TIME)
         run = next(iter(page["items"]), run)
-        state = run.get("state", "running")
-        if page.get("has_step_result") if step else state not in ("running", "rolling_back"):
+        has_ended = run.get("state", "running") not in ("running", "rolling_back")
+        if page.get("has_step_result") if step else has_ended:
             return run
 
-        step_is_lost = step and state != "running"
         is_over = time.monotonic() >= deadline
-        if run.get("waits_for") or step_is_lost or page.get("pruned") or is_over:
+        if run.get("waits_for") or has_ended or page.get("pruned") or is_over:
             what = f"the step {step} of {key} has no result" if step else f"the run {key} has not ended"
-            raise WaitError(f"{what}: {page.get('detail') or run.get('summary')}", run or None)
+            reason = f" ({message})" if (message := run.get("error", {}).get("message")) else ""
+            raise WaitError(f"{what}: {page.get('detail') or run.get('summary')}{reason}", run or None)
         time.sleep(_PAUSE)
 
 
@@ -69,7 +71,7 @@ def _get_page(url: str, path: str, token: str | None, timeout: float) -> Any:
     detail = f"comanda has responded with {status}: {body.decode(errors='replace').strip()[:500]}"
     if status >= 500 or status == 429:
         return {"items": [], "detail": detail}
-    raise RuntimeError(detail)
+    raise RuntimeError(f"set COMANDA_TOKEN to a token of `comanda token add`, since {detail}" if status == 401 else detail)
 
 
 def request(method: str, url: str, path: str, headers: dict[str, str], timeout: float | None) -> tuple[int, bytes]:
