@@ -85,20 +85,16 @@ func testResults(t *testing.T, r *rig) {
 			r.app.call("start-"+key, object{"tickets": []object{start(way.workflow, key, input)}}).want(t, 200, "done", "")
 		}
 	}
-	r.order(t, add("brief", "lost-rejection", object{"end": "reject"}))
+	r.order(t, start("short", "lost-rejection", object{"end": "reject"}))
 	for _, prefix := range []string{"sent-", "lost-"} {
 		for i, value := range values {
 			key := fmt.Sprint(prefix, i)
-			state := r.awaitRest(t, key)
-			if state != "completed" {
-				t.Errorf("%s with the result %.100s is %s", key, value, state)
-				continue
-			}
+			r.awaitRun(t, key, "completed")
 			wantJSON(t, "the result of "+key, r.result(t, key), cmp.Or(value, "null"))
 			r.wantWrites(t, key, 1)
 		}
 	}
-	r.awaitTicket(t, "lost-rejection", "dead")
+	r.awaitRun(t, "lost-rejection", "rolled_back")
 	r.wantWrites(t, "lost-rejection", 0)
 }
 
@@ -257,4 +253,19 @@ func testWaiting(t *testing.T, r *rig) {
 	r.serve(t)
 	r.order(t, pay("awaited"))
 	wantJSON(t, "a run across a restart", <-ended, `{"value":"completed"}`)
+}
+
+// An external function's ticket is repeated under one key, and waits for an operator if it never gets an outcome.
+func testExternalTicket(t *testing.T, r *rig) {
+	keys := make(chan string, 100)
+	r.atPoints(func(v visit) {
+		if v.note == "unsent" {
+			keys <- v.key
+		}
+	})
+	r.order(t, add("external", "unsent", object{"end": "throw"}))
+	if first, second := receive(t, keys, "the function"), receive(t, keys, "its repeat"); first != second {
+		t.Errorf("the function has got the keys %s and %s", first, second)
+	}
+	r.awaitTicket(t, "unsent", "review")
 }

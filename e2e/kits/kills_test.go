@@ -72,7 +72,7 @@ func (r *rig) backUp(t *testing.T) (restore func()) {
 		r.command(t, "backup", file)
 		return func() {
 			r.ownRows.Close()
-			r.command(t, "restore", file, "--yes")
+			r.command(t, "restore", file)
 			r.ownRows = open(t, r.comandaDB)
 		}
 	}

@@ -56,6 +56,7 @@ var cases = []struct {
 	{name: "hung function", run: testHungFunction},
 	{name: "statements", run: testStatements},
 	{name: "operator retries", run: testOperatorRetries},
+	{name: "external ticket", run: testExternalTicket},
 	{name: "results", run: testResults},
 	{name: "exact values", run: testExactValues},
 	{name: "missing function", run: testMissingFunction},
@@ -78,25 +79,23 @@ func TestKits(t *testing.T) {
 	server := e2etest.Must(pglab.New(t.Context(), "max_connections=400", "log_line_prefix=%u "))(t)
 	defer server.Close()
 
-	// The variants mostly wait, so they all run at once, whatever -parallel says.
+	// The cases mostly wait, so all rigs run at once, whatever -parallel says.
 	var all sync.WaitGroup
 	for _, v := range variants {
-		all.Go(func() {
-			t.Run(v.name, func(t *testing.T) {
-				shared := newRig(t, v, server, packages)
-				for _, c := range cases {
-					t.Run(c.name, func(t *testing.T) {
-						r := shared
-						if c.isAlone {
-							shared.comanda.Kill()
-							r = newRig(t, v, server, packages)
-						}
-						r.begin(t)
-						c.run(t, r)
-					})
-				}
-			})
-		})
+		all.Go(func() { t.Run(v.name, func(t *testing.T) { runCases(t, v, server, packages) }) })
 	}
 	all.Wait()
+}
+
+func runCases(t *testing.T, v variant, server *pglab.Server, packages string) {
+	var alone sync.WaitGroup
+	defer alone.Wait()
+	shared := newRig(t, v, server, packages)
+	for _, c := range cases {
+		if c.isAlone {
+			alone.Go(func() { t.Run(c.name, func(t *testing.T) { c.run(t, newRig(t, v, server, packages).begin(t)) }) })
+		} else {
+			t.Run(c.name, func(t *testing.T) { c.run(t, shared.begin(t)) })
+		}
+	}
 }

@@ -102,7 +102,7 @@ func open(t *testing.T, address string) *harness.Outside {
 }
 
 // begin removes a case's hooks at its end, and shows the logs if it has failed.
-func (r *rig) begin(t *testing.T) {
+func (r *rig) begin(t *testing.T) *rig {
 	logged := len(r.appLog.String())
 	t.Cleanup(func() {
 		r.intercept(nil)
@@ -112,6 +112,7 @@ func (r *rig) begin(t *testing.T) {
 			t.Logf("the application's log ends with:\n%s\n%v", log[max(0, len(log)-2000):], r.comanda.Complain("has served"))
 		}
 	})
+	return r
 }
 
 // command runs comanda, which must succeed, and returns its output.
