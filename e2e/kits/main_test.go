@@ -38,9 +38,10 @@ var variants = []variant{
 }
 
 var cases = []struct {
-	name    string
-	run     func(*testing.T, *rig)
-	isAlone bool // it needs new databases, or spoils them
+	name        string
+	run         func(*testing.T, *rig)
+	isAlone     bool // it needs new databases, or spoils them
+	needsServer bool
 }{
 	{name: "repeat", run: testRepeat},
 	{name: "concurrent repeats", run: testConcurrentRepeats},
@@ -54,6 +55,8 @@ var cases = []struct {
 	{name: "fence", run: testFence},
 	{name: "external", run: testExternal},
 	{name: "hung function", run: testHungFunction},
+	{name: "crowded route", run: testCrowdedRoute, needsServer: true},
+	{name: "bad keys", run: testBadKeys},
 	{name: "statements", run: testStatements},
 	{name: "operator retries", run: testOperatorRetries},
 	{name: "external ticket", run: testExternalTicket},
@@ -92,6 +95,9 @@ func runCases(t *testing.T, v variant, server *pglab.Server, packages string) {
 	defer alone.Wait()
 	shared := newRig(t, v, server, packages)
 	for _, c := range cases {
+		if c.needsServer && v.isSQLite {
+			continue
+		}
 		if c.isAlone {
 			alone.Go(func() { t.Run(c.name, func(t *testing.T) { c.run(t, newRig(t, v, server, packages).begin(t)) }) })
 		} else {

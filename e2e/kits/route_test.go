@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -246,5 +247,43 @@ func testStatements(t *testing.T, r *rig) {
 	isOneTransaction := len(verbs) > 3 && verbs[0] == "BEGIN" && slices.Index(verbs, "COMMIT") == len(verbs)-1
 	if !isOneTransaction || len(verbs) > 3+4 {
 		t.Errorf("the step has run %v, want one transaction with at most four statements of the kit", verbs)
+	}
+}
+
+// More calls hang than a pool has connections. Django has no pool, and on SQLite one call holds the whole file.
+func testCrowdedRoute(t *testing.T, r *rig) {
+	const calls = 20
+	var hanging atomic.Int64
+	released := make(chan struct{})
+	release := sync.OnceFunc(func() { close(released) })
+	defer release()
+	r.atPoints(func(v visit) {
+		if v.note == "crowd" && v.point == "before the function" {
+			hanging.Add(1)
+			<-released
+		}
+	})
+	var replies []<-chan reply
+	for i := range calls {
+		replies = append(replies, inBackground(func() reply { return r.app.call(fmt.Sprint("crowd-", i), object{"note": "crowd"}) }))
+	}
+	e2etest.Patiently(nil).Await(t, "calls to hang", func() bool { return hanging.Load() >= 5 })
+	for range calls { // the other calls arrive meanwhile
+		r.order(t, add("write", "beside-the-crowd", nil))
+	}
+	if r.argv[0] == "node" && hanging.Load() != 5 {
+		t.Errorf("%d calls have a connection, want 5", hanging.Load())
+	}
+	release()
+	for _, pending := range replies {
+		(<-pending).want(t, 200, "done", "")
+	}
+	r.wantWrites(t, "crowd", calls)
+}
+
+// PostgreSQL would take these keys, and `comanda dev` would not.
+func testBadKeys(t *testing.T, r *rig) {
+	for i, key := range []string{"refund:1", "comanda.step:a:b:0", "two\nlines", strings.Repeat("k", 1001)} {
+		r.app.call(fmt.Sprint("bad-key-", i), object{"tickets": []object{add("write", key, nil)}}).want(t, 500, "", "is invalid")
 	}
 }

@@ -164,7 +164,7 @@ func (n *names) unknownEffect(effect string, known []string) string {
 	if like := ident.Nearest(effect, known); like != "" {
 		return fmt.Sprintf("there is no effect %.50q: did you mean %s?", effect, like)
 	}
-	return fmt.Sprintf("there is no effect %.50q: add a table [effect.%.50[1]s] with its url, or a Go effect to Config.Tasks", effect)
+	return fmt.Sprintf("there is no effect %.50q: add a table [effect.%.50[1]s] with its url, or a Go effect to Config.Tasks, or its name to the effects of [app]", effect)
 }
 
 var periodicName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)

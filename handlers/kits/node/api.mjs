@@ -51,6 +51,9 @@ export async function waitFor({ url, token }, key, step, timeoutMs) {
   if (!url) {
     throw new Error("the application does not know comanda's address: set COMANDA_URL");
   }
+  if (!(timeoutMs >= 0)) {
+    throw new TypeError("timeoutMs must be a number of milliseconds");
+  }
   const deadline = performance.now() + timeoutMs;
   /** @type {Run | undefined} */
   let run;

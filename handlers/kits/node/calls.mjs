@@ -63,10 +63,31 @@ function rejected(error) {
 
 /** @template Tx */
 export class Calls {
-  /** @param {import("./databases.mjs").Database<Tx>} database */
-  constructor(database) {
+  #freeConnections;
+  /** @type {(() => void)[]} */
+  #waiting = [];
+
+  /**
+   * @param {import("./databases.mjs").Database<Tx>} database
+   * @param {number} connections How many it uses at once, so that slow functions leave the rest of the pool to the application.
+   */
+  constructor(database, connections) {
     this.database = database;
+    this.#freeConnections = connections;
   }
+
+  /** @type {<T>(work: (tx: Tx) => Promise<T>) => Promise<T>} */
+  #transaction = async (work) => {
+    if (--this.#freeConnections < 0) {
+      await new Promise((resolve) => this.#waiting.push(() => resolve(undefined)));
+    }
+    try {
+      return await this.database.transaction(work);
+    } finally {
+      this.#freeConnections++;
+      this.#waiting.shift()?.();
+    }
+  };
 
   /**
    * Commits a function's writes with its outcome. A rejection is stored after the rollback, unless a repeat has got in between.
@@ -90,12 +111,12 @@ export class Calls {
    * @returns {Promise<Row>}
    */
   async runOutside(call, work) {
-    const earlier = await this.database.transaction((tx) => this.#start(tx, call));
+    const earlier = await this.#transaction((tx) => this.#start(tx, call));
     if (earlier && earlier.state !== "started") {
       return earlier;
     }
     const outcome = await Promise.resolve().then(work).then(done, rejected);
-    return this.database.transaction(async (tx) => (await this.#finish(tx, call, outcome)) ?? this.#read(tx, call));
+    return this.#transaction(async (tx) => (await this.#finish(tx, call, outcome)) ?? this.#read(tx, call));
   }
 
   /**
@@ -104,7 +125,7 @@ export class Calls {
    * @returns {Promise<Row>}
    */
   lookUp(call) {
-    return this.database.transaction(async (tx) => (await this.database.query(tx, sqlFence, [call.key, call.name, call.signedAt]))[0]);
+    return this.#transaction(async (tx) => (await this.database.query(tx, sqlFence, [call.key, call.name, call.signedAt]))[0]);
   }
 
   /**
@@ -112,7 +133,7 @@ export class Calls {
    * @param {(tx: Tx) => Promise<Row>} decide
    */
   #once(call, decide) {
-    return this.database.transaction(async (tx) => {
+    return this.#transaction(async (tx) => {
       const row = (await this.#start(tx, call)) ?? (await this.#finish(tx, call, await decide(tx)));
       if (row) {
         return row;

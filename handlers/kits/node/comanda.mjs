@@ -12,6 +12,10 @@ import { chunksOf, respond } from "./route.mjs";
  * @property {Date} [notBefore]
  */
 
+const reservedKey = /^(refund|part_refund|inventory|release|comanda\.(step|periodic|end|rerun)):/;
+const rulesOfKeys =
+  "a key has at most 1,000 bytes and no reserved prefix such as refund:, an aggregate has 1 to 100 characters, and neither has a control character";
+
 /** @type {(error: unknown, call?: Call) => void} */
 const logError = (error, call) => console.error("comanda: %s has failed:", call?.name ?? "a request", error);
 
@@ -31,11 +35,12 @@ export class Comanda {
    * @param {string} [options.secret] It checks comanda's requests. The default is COMANDA_APP_SECRET.
    * @param {string} [options.url] comanda's address, for waiting. The default is COMANDA_URL.
    * @param {string} [options.token] A token of comanda's API, for waiting. The default is COMANDA_TOKEN.
+   * @param {number} [options.connections] How many transactions the route has at once. The default is 5, half of pg's pool.
    * @param {typeof logError} [options.onError] It is told of each error that becomes a 500. The default is console.error.
    */
   constructor(database, options = {}) {
     this.#database = database;
-    this.#calls = new Calls(database);
+    this.#calls = new Calls(database, options.connections || 5);
     this.secret = options.secret ?? process.env.COMANDA_APP_SECRET;
     this.url = options.url ?? process.env.COMANDA_URL;
     this.token = options.token ?? process.env.COMANDA_TOKEN;
@@ -115,9 +120,16 @@ export class Comanda {
   async add(tx, effect, payload, ticket) {
     const { key, aggregateId, notBefore } = ticket ?? {};
     if (typeof key !== "string" || key === "") {
-      throw new TypeError("a ticket needs a key: give the transaction first, and { key: \"checkout:7\" } last");
+      throw new TypeError('a ticket needs a key: give the transaction first, and { key: "checkout:7" } last');
     }
-    const values = [String(aggregateId ?? [...key].slice(0, 100).join("")), effect, stringify(payload ?? {}), key];
+    const aggregate = String(aggregateId ?? [...key].slice(0, 100).join(""));
+    if (Buffer.byteLength(key) > 1000 || reservedKey.test(key) || !/^\P{Cc}{1,100}$/u.test(aggregate) || /\p{Cc}/u.test(key)) {
+      throw new RangeError(`the key ${JSON.stringify(key.slice(0, 100))} or its aggregate is invalid: ${rulesOfKeys}`);
+    }
+    if (notBefore !== undefined && !(notBefore instanceof Date && notBefore.getTime() >= 0)) {
+      throw new TypeError("notBefore must be a valid Date");
+    }
+    const values = [aggregate, effect, stringify(payload ?? {}), key];
     const [column, value] = notBefore ? [", not_before", `, ${BigInt(notBefore.getTime())}`] : ["", ""];
     const sql = `INSERT INTO ${this.#database.outbox} (aggregate_id, effect_type, payload, idempotency_key${column})
       VALUES ($1, $2, $3, $4${value}) ON CONFLICT (idempotency_key) DO NOTHING RETURNING idempotency_key`;
@@ -173,6 +185,9 @@ export class Comanda {
    * @throws {import("./api.mjs").WaitError} also if the run has failed or is cancelled.
    */
   async waitForStep(run, step, { timeoutMs = 30_000 } = {}) {
+    if (!step) {
+      throw new TypeError("waitForStep needs the name of a step");
+    }
     return (await waitFor(this, run, step, timeoutMs)).results[step];
   }
 }

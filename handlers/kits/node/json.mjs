@@ -39,9 +39,12 @@ export function parse(text) {
  * @returns {string}
  */
 export function stringify(value) {
-  const text = JSON.stringify(value ?? null, (name, member) => {
+  const text = JSON.stringify(value ?? null, function (name, member) {
     if (typeof member === "bigint") {
       return bigMark + member;
+    }
+    if (member === null && this[name] instanceof Date) {
+      throw new TypeError(`${name || "the value"} is an invalid Date`);
     }
     const isNoNumber = typeof member === "number" && !Number.isFinite(member);
     const isCode = typeof member === "function" || typeof member === "symbol";

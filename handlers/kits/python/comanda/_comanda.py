@@ -1,5 +1,6 @@
 import inspect
 import os
+import re
 from collections.abc import Callable
 from datetime import datetime
 from typing import Any, TypeVar
@@ -10,6 +11,13 @@ from ._json import stringify
 from ._route import Reply, respond
 
 Work = TypeVar("Work", bound=Callable[[Any, Call], object])
+
+_RESERVED_KEY = re.compile(r"(refund|part_refund|inventory|release|comanda\.(step|periodic|end|rerun)):")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f]")
+_RULES_OF_KEYS = (
+    "a key has at most 1,000 bytes and no reserved prefix such as refund:, an aggregate has 1 to 100 characters, "
+    "and neither has a control character"
+)
 
 
 class Comanda:
@@ -63,8 +71,12 @@ class Comanda:
         """
         if not isinstance(key, str) or not key:
             raise TypeError("a ticket needs a key, such as checkout:7")
+        aggregate = key[:100] if aggregate_id is None else str(aggregate_id)
+        has_bad_size = len(key.encode()) > 1000 or not 1 <= len(aggregate) <= 100
+        if has_bad_size or _RESERVED_KEY.match(key) or _CONTROL.search(key + aggregate):
+            raise ValueError(f"the key {key[:100]!r} or its aggregate is invalid: {_RULES_OF_KEYS}")
         row: dict[str, object] = {
-            "aggregate_id": key[:100] if aggregate_id is None else str(aggregate_id),
+            "aggregate_id": aggregate,
             "effect_type": effect,
             "payload": stringify({} if payload is None else payload),
             "idempotency_key": key,
