@@ -149,7 +149,7 @@ func (t *Target) weighStrictly(a *answer, s statement, r outbox.Reply) outbox.Re
 	switch {
 	case t.onlyAccepts(a) && a.isBlank():
 		return s.reply(r, outbox.Accepted)
-	case !a.isObject() && t.isKit(): // with the advice below, a catch-all page would make each call done
+	case t.isKit(): // this is not the kit's response, and with the advice below it would make each call done
 		return r
 	case !a.isObject():
 		return r.Saying(after(r.Reason(), remarkAcceptAny))

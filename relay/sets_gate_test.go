@@ -108,10 +108,10 @@ func TestRefundsOfOnePaymentInASet(t *testing.T) {
 			s.sell("Q", c.payment)
 			s.part("P", "a")
 			s.part("Q", "a")
-			var sendsAtOnce int
-			time.AfterFunc(time.Second/2, func() { sendsAtOnce, _, _ = s.g.Seen() })
+			seen := make(chan int, 1)
+			time.AfterFunc(time.Second/2, func() { sends, _, _ := s.g.Seen(); seen <- sends })
 			s.passAsOneSet(nil)
-			if sendsAtOnce != c.sends {
+			if sendsAtOnce := <-seen; sendsAtOnce != c.sends {
 				s.Errorf("%d sends were under way at once, want %d", sendsAtOnce, c.sends)
 			}
 		})
