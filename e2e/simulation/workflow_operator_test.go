@@ -181,10 +181,11 @@ func (w *walk) supplyResult(r *flowRun, l listedRun, ref callRef) {
 }
 
 func (w *walk) resolveStep(r *flowRun, ref callRef) {
-	path, found := w.stoppedTicket(r, ref)
+	t, found := w.stoppedTicket(r, ref)
 	if !found {
 		return
 	}
+	path := fmt.Sprint("/api/tickets/", t.ID)
 	c := r.calls[ref]
 	c.told = c.hasHappened()
 	w.actOnRun(r, "resolve", path, object{"happened": c.hasHappened(), "reason": "asked"})
@@ -192,17 +193,20 @@ func (w *walk) resolveStep(r *flowRun, ref callRef) {
 
 // retryOrDiscardStep can have an undo's refusal fixed, and that of a step whose run can't be rolled back.
 func (w *walk) retryOrDiscardStep(r *flowRun, ref callRef) {
-	path, found := w.stoppedTicket(r, ref)
+	t, found := w.stoppedTicket(r, ref)
 	if !found {
 		return
 	}
+	path := fmt.Sprint("/api/tickets/", t.ID)
 	c := r.calls[ref]
 	if c.hasHappened() {
 		w.faultOfRun(r, viewDiffers, "%v has happened, and is shown as a step that has not", ref)
 		return
 	}
 	refusalStands := c.refused && !ref.Undo && r.flow.hasUndo() && !r.isPastPivot()
-	if refusalStands || w.chance(25) {
+	// A restore holds a step that the replaced file had as rejected, and the manual says to discard it.
+	isHeldByRestore := c.refused && !ref.Undo && r.hasReplacedFile && t.Status == "review"
+	if refusalStands || w.chance(25) || isHeldByRestore {
 		c.givenUp = true
 		r.mayStop = r.mayStop || (!ref.Undo && !c.step.optional)
 		w.actOnRun(r, "discard", path, object{"reason": "not wanted"})
@@ -212,18 +216,18 @@ func (w *walk) retryOrDiscardStep(r *flowRun, ref callRef) {
 	w.actOnRun(r, "retry", path, object{})
 }
 
-// stoppedTicket returns the path of the ticket that a run waits for.
-func (w *walk) stoppedTicket(r *flowRun, ref callRef) (path string, found bool) {
+// stoppedTicket returns the ticket that a run waits for.
+func (w *walk) stoppedTicket(r *flowRun, ref callRef) (_ ticket, found bool) {
 	for _, t := range those(items[ticket](w.box, "/api/tickets?aggregate_id="+r.key+"&"), ticket.stopped) {
 		var asked stepRequest
 		check(json.Unmarshal([]byte(t.Payload), &asked))
 		if asked.callRef == ref {
 			w.tellRun(r, "  its ticket is %s: %s", t.Status, t.Detail)
-			return fmt.Sprint("/api/tickets/", t.ID), true
+			return t, true
 		}
 	}
 	w.faultOfRun(r, viewDiffers, "it waits for %v, whose ticket has not stopped", ref)
-	return "", false
+	return ticket{}, false
 }
 
 // actOnRun expects the program to take an act that the run has asked for. Only a repeat after a crash may find it done.

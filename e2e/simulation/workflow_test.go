@@ -28,20 +28,21 @@ type flowRun struct {
 	hasCarrier bool
 	startedAt  time.Time
 
-	calls        map[callRef]*stepCall
-	story        []string
-	mayStop      bool      // a required step was refused or discarded, or the operator has cancelled the run
-	cancelledAt  time.Time // zero after a restore, which may have lost the cancellation
-	isHeld       bool      // it has an undo, and nobody has continued or cancelled it since the last restore
-	wasRestored  bool      // so a send of the lost database may be in doubt
-	wasResumed   bool      // it went forward again after a rollback had withdrawn steps
-	wasDismissed bool      // the operator has seen the steps that its end has left done
-	undoSeen     bool      // a service has been asked for an undo
-	mayDiffer    bool      // a file that a restore replaced may have stopped it, so it may wait for its number
-	mustDiffer   bool      // the file that the last restore replaced had begun its rollback since the backup
-	isPaidInTime bool      // before anything could stop it
-	judged       bool      // its end, since the last restore
-	faulty       bool
+	calls           map[callRef]*stepCall
+	story           []string
+	mayStop         bool      // a required step was refused or discarded, or the operator has cancelled the run
+	cancelledAt     time.Time // zero after a restore, which may have lost the cancellation
+	isHeld          bool      // it has an undo, and nobody has continued or cancelled it since the last restore
+	wasRestored     bool      // so a send of the lost database may be in doubt
+	wasResumed      bool      // it went forward again after a rollback had withdrawn steps
+	wasDismissed    bool      // the operator has seen the steps that its end has left done
+	undoSeen        bool      // a service has been asked for an undo
+	mayDiffer       bool      // a file that a restore replaced may have stopped it, so it may wait for its number
+	hasReplacedFile bool      // a restore has compared it with the file that it replaced
+	mustDiffer      bool      // the file that the last restore replaced had begun its rollback since the backup
+	isPaidInTime    bool      // before anything could stop it
+	judged          bool      // its end, since the last restore
+	faulty          bool
 
 	isCancelledUnseen bool // by an operator who has not read its done steps
 	hasCancelTicket   bool // though a restore may have lost it
@@ -233,6 +234,7 @@ func (w *walk) restoreRuns() bool {
 		w.tellRun(r, "the backup is restored; the replaced file is lost: %v", fileLost)
 		wentForward := slices.Contains(goingForward, r) || (i >= inBackup && r.payment() == nil)
 		r.mayDiffer = r.mayDiffer || (!fileLost && (r.mayStop || r.payment() != nil))
+		r.hasReplacedFile = r.hasReplacedFile || !fileLost
 		r.mustDiffer = !fileLost && wentForward && r.undoSeen && !r.wasResumed
 		r.cancelledAt = time.Time{}
 		r.judged = false
