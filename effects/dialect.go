@@ -56,8 +56,12 @@ func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (none outbox.V
 
 // readable reports whether a dialect may judge an answer: whole, and JSON or empty. A captive portal answers 200 too.
 func (a *answer) readable() bool {
-	return a.isWhole() && (!a.ambiguous || a.isOfKit) && (a.json || a.isBlank())
+	isJSONOrEmpty := a.json || a.isBlank()
+	return a.isWhole() && isJSONOrEmpty && !a.mayMislead()
 }
+
+// mayMislead reports whether an expression could read the wrong one of two members. A kit's outcome stands in a header.
+func (a *answer) mayMislead() bool { return a.ambiguous && !a.isOfKit }
 
 // told returns a verdict's name, reason and receipt, fit for a ticket's story. An expression that failed gives the verdict "unknown".
 func (a *answer) told(verdict outbox.Verdict, err error) (is string, reason outbox.Reason, receipt string) {
@@ -138,7 +142,7 @@ func withEvidence(r outbox.Reply, e outbox.Evidence, receipt string) outbox.Repl
 
 // tellVerdict is weighVerdict for the answer to a lookup, which is JSON and does not concern the request.
 func (t *Target) tellVerdict(a *answer, o outbox.Outgoing, f outbox.Finding) (outbox.Finding, bool) {
-	if a.ambiguous && !a.isOfKit {
+	if a.mayMislead() {
 		return f, true
 	}
 	verdict, err := t.conf.Dialect.Found(o, a.status, a.header, a.body)

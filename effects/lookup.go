@@ -116,7 +116,8 @@ func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
 	if plainText && (a.ok() || notFound) {
 		return t.tellPlain(a, roleOfTicket(o), f)
 	}
-	if a.isRedirect() || !a.json || (t.isKit() && !a.isOfKit) { // a proxy or a login may have answered in the target's place
+	lacksKitsMark := t.isKit() && !a.isOfKit
+	if a.isRedirect() || !a.json || lacksKitsMark { // a proxy or a login may have answered in the target's place
 		f.Lookup = outbox.CouldNotAsk
 		f.Unreachable = true
 		return f

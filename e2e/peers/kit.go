@@ -139,7 +139,10 @@ func (s *nodeShop) turn(ctx context.Context, clients int, length time.Duration) 
 	s.runs += len(got.Latencies)
 	var n [5]int
 	err = withDB(s.tables, func(db *sql.DB) error { return count(ctx, db, countShop, &n[0], &n[1], &n[2], &n[3], &n[4]) })
-	if err == nil && n != [5]int{s.runs, s.runs, s.runs, s.runs, s.runs} {
+	if err != nil {
+		return nil, 0, err
+	}
+	if n != [5]int{s.runs, s.runs, s.runs, s.runs, s.runs} {
 		err = fmt.Errorf("%d checkouts have reserved %d units, made %d charges for %d orders and %d confirmations of %d", s.runs, n[0], n[1], n[2], n[3], n[4])
 	}
 	return got.Latencies, got.Seconds, err

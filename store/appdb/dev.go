@@ -46,14 +46,20 @@ func (r *Reader) readDevTable(ctx context.Context, o *outcome) error {
 	}
 	for {
 		rows, err := table.Unread(ctx, devPageRows)
-		if err != nil || len(rows) == 0 {
+		if err != nil {
 			return err
+		}
+		if len(rows) == 0 {
+			return nil
 		}
 		if err := r.addDevRows(ctx, rows); err != nil {
 			return err
 		}
-		if err := table.MarkRead(ctx, rows); err != nil || len(rows) < devPageRows {
+		if err := table.MarkRead(ctx, rows); err != nil {
 			return err
+		}
+		if len(rows) < devPageRows {
+			return nil
 		}
 	}
 }

@@ -117,13 +117,16 @@ func (app application) withTables(tables []EffectTable) []EffectTable {
 	return tables
 }
 
-// checkOverrides refuses the values with which a page would pass for a response, or a late request for a new one.
+// checkOverrides refuses an accept that would count a catch-all page as done, and a grace that would let a late request pass a fence.
 func (d *decoder) checkOverrides(path, name string, table map[string]any) {
 	if table["accept"] != "json" {
 		d.problems.add(d.keyLines.line(at(path, "accept")), "%s: only the kit's responses count for an effect of [app]: leave accept out", name)
 	}
 	grace, err := time.ParseDuration(fmt.Sprint(table["lookup-grace"]))
-	if err == nil && grace < leastGrace {
+	if err != nil { // the check of the flag reports it
+		return
+	}
+	if grace < leastGrace {
 		d.problems.add(d.keyLines.line(at(path, "lookup-grace")), "%s: an effect of [app] needs a lookup-grace of at least %s", name, leastGrace)
 	}
 }

@@ -178,7 +178,8 @@ func (c *Pages) moveStock(v *page.Visit) error {
 	}
 	s, err := readStockForm(f)
 	lacksEarlierCount := s.Kind == till.Counted && !f.Has("earlier")
-	if err != nil || !f.Has("mark") || s.ID == "" || lacksEarlierCount {
+	isIncomplete := !f.Has("mark") || s.ID == "" || lacksEarlierCount
+	if err != nil || isIncomplete {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	var m till.Move
