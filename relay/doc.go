@@ -28,7 +28,7 @@
 //   - No request leaves before its attempt, and a crash puts few in doubt: TestKillFindsEverySendAndFewDoubts.
 //   - A ticket of a set holds up no other: TestSlowRequestHoldsUpNoOtherResult, TestBrokenTicketOfASet.
 //   - Gate and fence hold for each ticket of a set: TestRefusedTicketOfASet, TestLostTicketOfASet.
-//   - On PostgreSQL a batch takes one round trip, and survives its loss: TestBatchTakesOneRoundTrip, TestTemplateClaimOutlivesALostResponse.
+//   - On PostgreSQL a batch takes one round trip, and survives its loss: TestBatchTakesOneRoundTrip, TestPlainClaimOutlivesALostResponse.
 //   - A prefetch keeps to pauses, order and rate: TestPauseStopsThePrefetch, TestOrderHoldsWithPrefetch, TestRateHoldsWithPrefetch.
 //   - A function that crashes the process is found behind a prefetch: TestCrashingCallIsFoundBehindAPrefetch.
 //   - Refunds of a set end as they would one after the other: TestRefundsOfOneOrderInASet, TestRefundsOfOnePaymentInASet,

@@ -64,6 +64,10 @@ func (transitionsRelay) Record(tx *outbox.Tx, ended []transition.Job) error {
 	return lane.RecordSteps(tx, ended)
 }
 
+func (transitionsRelay) RecordPlainly(p *outbox.Plain, ended []transition.Job) error {
+	return lane.RecordStepsPlainly(p, ended)
+}
+
 func (t transitionsRelay) Committed(made *runs.Transition) {
 	r := t.r
 	if made.WakesPlanner() || (made.IsStarted && r.hasShortDeadline(made.Digest)) {

@@ -33,7 +33,7 @@ const (
 // The parts that one database has alone.
 var (
 	onlyInFile   = regexp.MustCompile(`^(sqlite_\w+|sequence|ticket_replaced) `)
-	onlyOnServer = regexp.MustCompile(`^(writer|commits|sequence|lost_commits|heartbeats|begun_tickets|arrivals|queue_floors|queue_heads|server_state|timeline_name|origin_proof) | rowid\b`)
+	onlyOnServer = regexp.MustCompile(`^(writer|commits|sequence|lost_commits|heartbeats|begun_tickets|arrivals|queue_floors|queue_heads|server_state|timeline_name|origin_proof|comanda_plain_commits|comanda_unfolded\w*|comanda_\w+_counts) | rowid\b`)
 )
 
 func TestBothSchemasAgree(t *testing.T) {

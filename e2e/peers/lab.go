@@ -29,7 +29,15 @@ const (
 	near    distance = "on the same machine"
 	counted distance = "through a proxy without delay"
 	far     distance = "2.5 ms away"
+
+	farWithQuickDisk distance = "2.5 ms away, 2.5 ms a sync"
+	farWithSlowDisk  distance = "2.5 ms away, 20 ms a sync"
 )
+
+// syncDelays are added to each sync by PostgreSQL's commit_delay. Commits that come meanwhile share that sync, as on a slow disk.
+var syncDelays = map[distance]time.Duration{farWithQuickDisk: 2500 * time.Microsecond, farWithSlowDisk: 20 * time.Millisecond}
+
+func (d distance) isFar() bool { return d == far || syncDelays[d] > 0 }
 
 func (d distance) database() string {
 	if d == inFile {
@@ -118,6 +126,9 @@ func (l *lab) newSite(ctx context.Context, at distance) (s site, err error) {
 	}
 	s.schema = "peer_" + strings.ToLower(rand.Text())
 	s.direct = l.postgres + "?search_path=" + s.schema
+	if delay := syncDelays[at]; delay > 0 {
+		s.direct += fmt.Sprintf("&commit_siblings=0&commit_delay=%d", delay.Microseconds())
+	}
 	s.path = s.direct
 	return s, nil
 }
@@ -144,14 +155,14 @@ func (l *lab) take(ctx context.Context, t trial, exe string) (got map[string]flo
 	if err != nil {
 		return nil, err
 	}
-	if t.at == counted || t.at == far {
+	if t.at == counted || t.at.isFar() {
 		if b.line, err = pglab.NewProxy(b.direct); err != nil {
 			return nil, err
 		}
 		defer b.line.Close()
 		b.path = b.line.URL()
 	}
-	if t.at == far {
+	if t.at.isFar() {
 		b.line.Delay(roundTrip)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute+10*l.accept+2*l.limit)
@@ -240,7 +251,7 @@ func (l *lab) describe(ctx context.Context, w io.Writer, all []trial) error {
 		return err
 	}
 	fmt.Fprintf(w, "PostgreSQL %s on the same cores; orders were sent for %v each, after half as long to warm up\n", release, l.accept)
-	if !slices.ContainsFunc(all, func(t trial) bool { return t.at == far }) {
+	if !slices.ContainsFunc(all, func(t trial) bool { return t.at.isFar() }) {
 		return nil
 	}
 	return l.describeLine(ctx, w)

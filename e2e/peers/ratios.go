@@ -56,12 +56,14 @@ func deliveryRows() []row {
 		large.large = true
 		return []cell{{of: backlog(large), by: backlog(fresh)}}
 	}
-	besideOneRelay := func(relays int) cell {
-		one := hooks(far, 16, 200*time.Millisecond)
+	besideOneRelay := func(one delivery) (cells []cell) {
 		one.relays = 1
-		several := one
-		several.relays = relays
-		return cell{of: backlog(several), by: backlog(one)}
+		for _, relays := range []int{2, 4} {
+			several := one
+			several.relays = relays
+			cells = append(cells, cell{of: backlog(several), by: backlog(one)})
+		}
+		return cells
 	}
 	memory := func(at distance) []cell {
 		cells := inBothModes(backlog, hooks(at, 64, 0))
@@ -79,7 +81,9 @@ func deliveryRows() []row {
 		{"pg-latency", "PostgreSQL, from COMMIT to arrival at 20 a second, as a multiple of River's" + modes, inBothModes(latency, hooks(near, 4, 0)), attempt},
 		{"sqlite-refunds", "SQLite, backlog of orders' refunds, 16 workers, beside River", besideRiver(backlog, refunds(inFile)), gate},
 		{"pg-refunds", "PostgreSQL, backlog of orders' refunds, 16 workers, beside River", besideRiver(backlog, refunds(near)), gate},
-		{"relays", "PostgreSQL 2.5 ms away, 16 workers a relay, 200 ms: two and four relays, as multiples of one", []cell{besideOneRelay(2), besideOneRelay(4)}, ""},
+		{"relays", "PostgreSQL 2.5 ms away, 16 workers a relay, 200 ms: two and four relays, as multiples of one", besideOneRelay(hooks(far, 16, 200*time.Millisecond)), ""},
+		{"relays-slow-sync", "PostgreSQL 2.5 ms away, 20 ms a sync, 4 workers a relay, no delay: two and four relays, as multiples of one", besideOneRelay(hooks(farWithSlowDisk, 4, 0)), ""},
+		{"relays-quick-sync", "the same with 2.5 ms a sync", besideOneRelay(hooks(farWithQuickDisk, 4, 0)), ""},
 		{"memory", "a server's own memory with 64 workers, MiB: both modes on SQLite, and both on PostgreSQL", slices.Concat(memory(inFile), memory(near)), ""},
 	}
 }

@@ -46,7 +46,8 @@ type EffectOptions struct {
 	Ordered bool
 
 	// Concurrency is the number of calls at once in each process, up to 256. The default is 4. An HTTP effect has 64 with an
-	// [Endpoint.KeyTTL], and otherwise 16 with an [Endpoint.LookupURL] or AtLeastOnce.
+	// [Endpoint.KeyTTL], and otherwise 16 with an [Endpoint.LookupURL] or AtLeastOnce. The transactional effects on
+	// [Config.AppDB] share up to 16 connections, and half of a bounded pool. One with a Concurrency of its own is outside that limit.
 	Concurrency int
 
 	// Rate is the number of calls a second in each process. The default is no limit.
@@ -169,7 +170,12 @@ func (e *Effect[P]) register(r *registry) string {
 		usual := effect.DefaultConcurrency(described.Settings.KeyTTL, e.options.AtLeastOnce, e.endpoint.LookupURL != "")
 		described.Settings.Concurrency = cmp.Or(e.options.Concurrency, usual)
 	case e.inTx != nil:
-		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), level, described.Settings.Timeout)
+		options := txOptions{level: level, timeout: described.Settings.Timeout}
+		if r.config.AppDB != nil && e.options.Concurrency == 0 {
+			described.Settings.Concurrency = max(described.Settings.Concurrency, connectionsFor(r.config.AppDB))
+			options.turns = newTurns(described.Settings.Concurrency)
+		}
+		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), options)
 		described.Func = orInTransition(e.inTx, r.rowCheck.watch(e.name, call))
 		described.Settings.OwnFile = func() *db.Pool { return r.transactions.ownFile.pool }
 		described.Lookup = r.transactions.lookup

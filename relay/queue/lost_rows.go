@@ -260,19 +260,14 @@ func (undoneError) Error() string {
 	return "comanda_tx_results shows that a step of its run was undone"
 }
 
-// earlierSteps is the answer of outbox.Tx.TxStepsBefore. A context carries it from watch to guard.
-type earlierSteps struct {
-	done  []runs.TxStep
-	undos []string
-}
-
+// earlierStepsKey has a context carry runs.StepsBefore from watch to guard.
 type earlierStepsKey struct{}
 
 // guard keeps a function from undoing or following a step that has lost its row. It looks inside the function's own transaction,
 // since a restore or a failover may come at any moment before that.
 func (c *rowCheck) guard(do txFunc) txFunc {
 	return func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int) (_ json.RawMessage, err error) {
-		earlier, _ := ctx.Value(earlierStepsKey{}).(earlierSteps)
+		earlier, _ := ctx.Value(earlierStepsKey{}).(runs.StepsBefore)
 		if form.IsUndoKey(t.Key) {
 			err = c.checkUndoneStep(ctx, tx, strings.TrimSuffix(t.Key, ":undo"))
 		} else {
@@ -287,13 +282,20 @@ func (c *rowCheck) guard(do txFunc) txFunc {
 
 // withEarlierSteps reads comanda's database before the application's transaction begins, so that this holds its locks no longer.
 func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Context, error) {
-	if !outbox.IsStepKey(key) || form.IsUndoKey(key) || send.HasNoTxStepsBefore(ctx) {
+	if !outbox.IsStepKey(key) || form.IsUndoKey(key) {
 		return ctx, nil
 	}
-	var earlier earlierSteps
+	var earlier runs.StepsBefore
+	if seen := send.StepsBefore(ctx); seen != nil {
+		earlier = seen.Of(c.effects)
+		hasOwnFile := c.queue.registry.transactions.ownFile.pool != nil // where only the database knows which steps have rows
+		if len(earlier.Done) == 0 || !hasOwnFile {
+			return context.WithValue(ctx, earlierStepsKey{}, earlier), nil
+		}
+	}
 	// Calls share their round trips to PostgreSQL only if no context can end them. A view has its own timeout.
 	err := c.queue.current().DB.ViewOptimistic(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
-		earlier.done, earlier.undos, err = runs.In(tx).TxStepsBefore(key, c.effects)
+		earlier.Done, earlier.Undos, err = runs.In(tx).TxStepsBefore(key, c.effects)
 		return err
 	})
 	if err != nil {
@@ -353,17 +355,17 @@ func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key strin
 }
 
 // checkEarlierSteps follows a miss with a look at all steps of those runs, so that an operator is asked only once about each.
-func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier earlierSteps) error {
-	isStored, err := c.findRowsIn(ctx, appTx, slices.Concat(keysOf(earlier.done), earlier.undos))
+func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier runs.StepsBefore) error {
+	isStored, err := c.findRowsIn(ctx, appTx, slices.Concat(keysOf(earlier.Done), earlier.Undos))
 	if err != nil {
 		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
 	}
-	undos := storedAmong(earlier.undos, isStored)
+	undos := storedAmong(earlier.Undos, isStored)
 	if len(undos) > 0 {
 		return undoneError{undos}
 	}
 	var runIDs []int64
-	for _, s := range earlier.done {
+	for _, s := range earlier.Done {
 		if s.IsLost(isStored) {
 			runIDs = append(runIDs, s.Run)
 		}

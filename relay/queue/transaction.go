@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"database/sql"
@@ -8,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"strconv"
 	"strings"
 	"time"
 
@@ -62,8 +64,9 @@ type transactions struct {
 	db       *sql.DB
 	isSQLite bool
 	ownFile  ownFile
-	// turn is only for another SQLite file. That has one writer, and its busy handler would have the others sleep for up to 100 ms at a time.
-	turn chan struct{}
+	// Another SQLite file has one turn, since its busy handler would have the others sleep for up to 100 ms at a time. On PostgreSQL
+	// an effect with a Concurrency of its own needs none. It is nil for comanda's own file.
+	turns *turns
 }
 
 // All statements serve SQLite and PostgreSQL. Their parameters first appear in their order, as mattn/go-sqlite3 needs it.
@@ -79,9 +82,12 @@ const (
 	sqlProbeResults = `SELECT count(ticket_digest) FROM comanda_tx_results WHERE 1 = 0`
 
 	// The update changes nothing. On PostgreSQL it locks a row that exists.
-	sqlLockKey = `INSERT INTO comanda_tx_results AS kept (idempotency_key, ticket_digest, retired_keys, created_at)
-	VALUES ($1, $2, $3, $4) ON CONFLICT (idempotency_key) DO UPDATE SET created_at = kept.created_at WHERE 1 = 0`
-	sqlReplaceRow = `UPDATE comanda_tx_results SET ticket_digest = $1, retired_keys = $2, created_at = $3, rejection = NULL
+	insertKey  = `INSERT INTO comanda_tx_results AS kept (idempotency_key, ticket_digest, retired_keys, created_at) `
+	orLockKey  = ` ON CONFLICT (idempotency_key) DO UPDATE SET created_at = kept.created_at WHERE 1 = 0`
+	sqlLockKey = insertKey + `VALUES ($1, $2, $3, $4)` + orLockKey
+	// Only for PostgreSQL, where it saves a round trip.
+	sqlSetAndLockKey = insertKey + `SELECT $1::text, $2::text, $3::int, $4::bigint FROM (` + sqlSetLocal + ` OFFSET 0) AS settings` + orLockKey
+	sqlReplaceRow    = `UPDATE comanda_tx_results SET ticket_digest = $1, retired_keys = $2, created_at = $3, rejection = NULL
 	WHERE idempotency_key = $4`
 	sqlReadOutcome = `SELECT ticket_digest, retired_keys, result, rejection FROM comanda_tx_results WHERE idempotency_key = $1`
 	// The row exists. An UPDATE would read the key's page of the index, and so make serializable neighbours conflict.
@@ -104,8 +110,11 @@ func (t *transactions) open(ctx context.Context, db *sql.DB) error {
 		return fmt.Errorf("reach Config.AppDB: %w", err)
 	}
 	t.isSQLite = isSQLite
-	if isSQLite && t.ownFile.pool == nil {
-		t.turn = make(chan struct{}, 1)
+	switch {
+	case !isSQLite:
+		t.turns = newTurns(connectionsFor(db))
+	case t.ownFile.pool == nil:
+		t.turns = newTurns(1)
 	}
 	probe := func() error { return db.QueryRowContext(ctx, sqlProbeResults).Scan(new(int)) }
 	if probe() == nil {
@@ -133,16 +142,42 @@ func rolledBack(err error) error { return provenError{err, outbox.NotSent} }
 // needsReview sends the ticket to review at once.
 func needsReview(text string) error { return provenError{errors.New(text), outbox.Doubtful} }
 
-func (t *transactions) wrap(do txFunc, level sql.IsolationLevel, timeout time.Duration) node.Func {
+// txOptions are those of an effect that concern its transactions.
+type txOptions struct {
+	level   sql.IsolationLevel
+	timeout time.Duration
+	turns   *turns // of the effect; nil if it has a Concurrency of its own
+}
+
+// longestWait is how long a call waits for a turn, or repeats a conflict. So its function has nearly all of its timeout.
+func longestWait(timeout time.Duration) time.Duration { return min(timeout/10, time.Second) }
+
+func (t *transactions) turnsOf(o txOptions) *turns {
+	if o.turns == nil && !t.isSQLite {
+		return nil
+	}
+	return t.turns
+}
+
+func (t *transactions) wrap(do txFunc, o txOptions) node.Func {
 	t.isUsed = true
 	return func(ctx context.Context, ticket enqueue.Ticket, attempt int) (any, error) {
-		endTurn, err := t.takeTurn(ctx)
-		if err != nil {
-			return nil, err
+		giveUp := time.Now().Add(longestWait(o.timeout))
+		for _, turns := range []*turns{o.turns, t.turnsOf(o)} {
+			endTurn, hasTurn := turns.take(ctx, giveUp)
+			if !hasTurn { // it is the fault of other tickets
+				return nil, Later(0)
+			}
+			defer endTurn()
 		}
-		defer endTurn()
 		call := func(tx *sql.Tx) (json.RawMessage, error) { return callChecked(ctx, do, tx, ticket, attempt) }
-		return retryConflicts(ctx, timeout, func() (json.RawMessage, error) { return t.runAt(ctx, ticket, level, timeout, call) })
+		return retryConflicts(ctx, o.timeout, func() (json.RawMessage, error) {
+			result, err := t.runAt(ctx, ticket, o.level, o.timeout, call)
+			if isConflict(err) {
+				o.turns.lower(afterConflict)
+			}
+			return result, err
+		})
 	}
 }
 
@@ -154,27 +189,6 @@ func callChecked(ctx context.Context, do txFunc, tx *sql.Tx, ticket enqueue.Tick
 		return nil, err
 	}
 	return result, node.CheckResult(ctx, result)
-}
-
-// takeTurn's turn also ends with ctx, which rolls the transaction back even if its function hangs.
-func (t *transactions) takeTurn(ctx context.Context) (end func(), err error) {
-	if t.turn == nil {
-		return func() {}, nil
-	}
-	if ctx.Err() != nil {
-		return nil, Later(0)
-	}
-	select {
-	case t.turn <- struct{}{}:
-	case <-ctx.Done(): // it is the fault of other tickets
-		return nil, Later(0)
-	}
-	stopWaiting := context.AfterFunc(ctx, func() { <-t.turn })
-	return func() {
-		if stopWaiting() {
-			<-t.turn
-		}
-	}, nil
 }
 
 // txOutcome is a row of comanda_tx_results.
@@ -217,8 +231,8 @@ func (t *transactions) runOnce(
 ) (json.RawMessage, error) {
 	digest := digestOf(ticket)
 	var outcome txOutcome
-	err := t.inTx(ctx, level, timeout, func(tx *sql.Tx) error {
-		kept, err := lockKey(ctx, tx, ticket.Key, digest)
+	err := t.inTx(ctx, level, func(tx *sql.Tx) error {
+		kept, err := t.lockKey(ctx, tx, ticket.Key, digest, timeout)
 		if err != nil {
 			return rolledBack(fmt.Errorf("reserve the key in comanda_tx_results: %w", err))
 		}
@@ -253,11 +267,15 @@ func (t *transactions) runOnce(
 var errIsKept = errors.New("comanda_tx_results has the outcome")
 
 // inTx runs body in a transaction, and commits that unless body fails.
-func (t *transactions) inTx(ctx context.Context, level sql.IsolationLevel, timeout time.Duration, body func(*sql.Tx) error) error {
+func (t *transactions) inTx(ctx context.Context, level sql.IsolationLevel, body func(*sql.Tx) error) error {
 	if t.ownFile.pool != nil {
 		return t.ownFile.inTx(ctx, body)
 	}
-	tx, end, err := t.begin(ctx, level, timeout)
+	tx, end, err := t.begin(ctx, level)
+	if sqlStateOf(err) == tooManyClients {
+		t.turns.lower(afterTooManyClients)
+		return fmt.Errorf("the database has too many clients: %w", Later(0))
+	}
 	if err != nil {
 		return rolledBack(errorOf(ErrUnavailable, "begin a transaction: %w", err))
 	}
@@ -273,17 +291,17 @@ func (t *transactions) inTx(ctx context.Context, level sql.IsolationLevel, timeo
 
 // lookup is the effect's node.Effect.Lookup.
 func (t *transactions) lookup(ctx context.Context, ticket enqueue.Ticket, _ int) (any, error) {
-	endTurn, err := t.takeTurn(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("wait for other transactions on Config.AppDB: %w", ctx.Err())
+	deadline, _ := ctx.Deadline() // the relay sets one
+	endTurn, hasTurn := t.turns.take(ctx, deadline)
+	if !hasTurn {
+		return nil, fmt.Errorf("wait for other transactions on Config.AppDB: %w", cmp.Or(ctx.Err(), context.DeadlineExceeded))
 	}
 	defer endTurn()
-	deadline, _ := ctx.Deadline() // the relay sets one
 	digest := digestOf(ticket)
 	var kept *txOutcome
 	// At this level it sees the outcome of a transaction for which it has waited.
-	err = t.inTx(ctx, sql.LevelReadCommitted, time.Until(deadline), func(tx *sql.Tx) (err error) {
-		kept, err = lockKey(ctx, tx, ticket.Key, fenceDigest)
+	err := t.inTx(ctx, sql.LevelReadCommitted, func(tx *sql.Tx) (err error) {
+		kept, err = t.lockKey(ctx, tx, ticket.Key, fenceDigest, time.Until(deadline))
 		switch {
 		case err != nil:
 			return fmt.Errorf("lock the key: %w", err)
@@ -304,9 +322,13 @@ func (t *transactions) lookup(ctx context.Context, ticket enqueue.Ticket, _ int)
 }
 
 // lockKey inserts a key's row and returns nil, or returns the row that exists. It has any other transaction with the key wait.
-// It comes before any read, so that on SQLite it takes the write lock.
-func lockKey(ctx context.Context, tx *sql.Tx, key, digest string) (*txOutcome, error) {
-	locked, err := tx.ExecContext(ctx, sqlLockKey, key, digest, node.RetiredKeys(ctx), time.Now().UnixMilli())
+// It is a transaction's first statement, so that on SQLite it takes the write lock, and on PostgreSQL makes its settings.
+func (t *transactions) lockKey(ctx context.Context, tx *sql.Tx, key, digest string, timeout time.Duration) (*txOutcome, error) {
+	statement, args := sqlLockKey, []any{key, digest, node.RetiredKeys(ctx), time.Now().UnixMilli()}
+	if !t.isSQLite {
+		statement, args = sqlSetAndLockKey, append(args, strconv.FormatInt(max(1, timeout.Milliseconds()), 10))
+	}
+	locked, err := tx.ExecContext(ctx, statement, args...)
 	if err != nil {
 		return nil, err
 	}

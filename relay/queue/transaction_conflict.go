@@ -95,7 +95,7 @@ const longestConflictPause = 100 * time.Millisecond
 // retryConflicts repeats a transaction after a conflict. It does so itself only at the start of the call's timeout, so that a repeat
 // has nearly all of that. Then it hands the ticket back, which uses no retry budget either.
 func retryConflicts(ctx context.Context, timeout time.Duration, try func() (json.RawMessage, error)) (json.RawMessage, error) {
-	handBackAt := time.Now().Add(min(timeout/10, time.Second))
+	handBackAt := time.Now().Add(longestWait(timeout))
 	for pause := time.Millisecond; ; pause = min(2*pause, longestConflictPause) {
 		result, err := try()
 		if !isConflict(err) {
@@ -117,15 +117,12 @@ const sqlProbeRows = `INSERT INTO comanda_tx_results AS kept (idempotency_key, t
 
 // probeRows is findRows for a transaction on PostgreSQL. A serializable SELECT would conflict with each transaction that adds a key to
 // the same page of the index. An INSERT does not count as a read, so this tries to insert the keys, and takes that back.
+// It runs behind the savepoint of the function, before that has begun.
 func probeRows(ctx context.Context, tx *sql.Tx, keys []string) (isStored map[string]bool, err error) {
 	keys = slices.Compact(slices.Sorted(slices.Values(keys))) // parallel steps lock the same rows, and must not deadlock
 	isStored = map[string]bool{}
 	for _, key := range keys {
 		isStored[key] = true
-	}
-	_, err = tx.ExecContext(ctx, `SAVEPOINT comanda_probe`)
-	if err != nil {
-		return nil, err
 	}
 	for some := range slices.Chunk(keys, keysPerQuery) {
 		var rows []string
@@ -140,6 +137,6 @@ func probeRows(ctx context.Context, tx *sql.Tx, keys []string) (isStored map[str
 			delete(isStored, key)
 		}
 	}
-	_, err = tx.ExecContext(ctx, `ROLLBACK TO SAVEPOINT comanda_probe`)
+	_, err = tx.ExecContext(ctx, `ROLLBACK TO SAVEPOINT comanda_step`)
 	return isStored, err
 }

@@ -6,9 +6,7 @@ import (
 	"database/sql/driver"
 	"fmt"
 	"log/slog"
-	"strconv"
 	"sync"
-	"time"
 )
 
 // comanda records a step as done right after its commit, so that commit must survive a power cut whatever the pool's settings are.
@@ -24,11 +22,11 @@ const (
 const sqlSetLocal = `SELECT
 	set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true),
 	CASE current_setting('idle_in_transaction_session_timeout')
-	WHEN '0' THEN set_config('idle_in_transaction_session_timeout', $1, true) END`
+	WHEN '0' THEN set_config('idle_in_transaction_session_timeout', $5, true) END`
 
-// begin returns a transaction whose commit is durable. It is rolled back by end or with ctx, unless it has been committed.
-// On SQLite it is serializable at any level.
-func (t *transactions) begin(ctx context.Context, level sql.IsolationLevel, timeout time.Duration) (tx *sql.Tx, end func(), err error) {
+// begin returns a transaction whose commit is durable, once it has locked its key. It is rolled back by end or with ctx, unless it
+// has been committed. On SQLite it is serializable at any level.
+func (t *transactions) begin(ctx context.Context, level sql.IsolationLevel) (tx *sql.Tx, end func(), err error) {
 	if t.isSQLite {
 		return beginOnSQLite(ctx, t.db)
 	}
@@ -36,13 +34,7 @@ func (t *transactions) begin(ctx context.Context, level sql.IsolationLevel, time
 	if err != nil {
 		return nil, nil, err
 	}
-	end = func() { _ = tx.Rollback() } // it does nothing after the commit
-	_, err = tx.ExecContext(ctx, sqlSetLocal, strconv.FormatInt(max(1, timeout.Milliseconds()), 10))
-	if err != nil {
-		end()
-		return nil, nil, err
-	}
-	return tx, end, nil
+	return tx, func() { _ = tx.Rollback() }, nil // that does nothing after the commit
 }
 
 // beginOnSQLite borrows a connection, since SQLite's settings belong to that and can't change inside a transaction.

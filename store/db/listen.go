@@ -71,7 +71,7 @@ func (db *DB) Listen(ctx context.Context, every time.Duration) (changed <-chan s
 }
 
 // OnArrival has Listen offer fn the type of each ticket that PostgreSQL announces. fn must not block. It returns true if it will
-// make a claim that is Announced, and the poll that would admit the ticket then comes some milliseconds later. nil ends that.
+// make a plain claim, and the poll that would admit the ticket then comes some milliseconds later. nil ends that.
 func (db *DB) OnArrival(fn func(effectType string) (willClaim bool)) { db.others.onArrival.Store(&fn) }
 
 func (db *DB) offerArrival(effectType string) (willClaim bool) {
@@ -220,14 +220,6 @@ func AdmitArrivals(ctx context.Context, db *DB) {
 // Poll looks for the commits of other processes now, and on a server admits their tickets.
 func Poll(ctx context.Context, db *DB) {
 	_ = db.asWriter(ctx, db.pollOthers) // the caller's write meets the same error
-}
-
-// AdmitFirst has an optimistic transaction admit the tickets of other programs in its own round trip, before its statements.
-// A transaction that runs under the lock leaves them to the next poll.
-func AdmitFirst(tx *Tx) {
-	if tx.optimistic != nil {
-		tx.optimistic.Admits = true
-	}
 }
 
 // The pauses between two polls of a file whose -wal is watched. A commit becomes visible some time after its last write

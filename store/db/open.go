@@ -46,6 +46,7 @@ type DB struct {
 	sharing    sharing
 	views      postgres.Together[*optimisticMember] // see ViewOptimistic
 	optimistic optimisticCounters
+	plain      plainQueue
 	turn       chan struct{} // full while a goroutine is the writer
 	bell       chan struct{} // wakes commitLoop
 	wal        walKeeper
@@ -386,6 +387,9 @@ func (db *DB) Close() error {
 	<-db.stopped
 	for range db.opt.Readers {
 		<-db.readers.free // a running View still has its connection
+	}
+	for range cap(db.plain.free) {
+		<-db.plain.free
 	}
 	db.reportStatements()
 	return db.closeConns()

@@ -169,9 +169,6 @@ func (r *round) commit(all []*optimisticMember) error {
 	r.activity.wasLocked(began, false)
 	r.health.commit(err, done.Wrote)
 	r.optimistic.committed.Add(int64(len(all)))
-	if done.Admitted > 1 { // more than the ticket that was announced
-		defer r.jobs.OthersChanged()
-	}
 	for _, o := range all {
 		r.remove(o)
 		if err != nil {
@@ -477,8 +474,12 @@ func (tx *Tx) AllowStale(read func() error) error {
 
 // Later is Each for a statement whose rows only the caller of UpdateOptimistic needs. An optimistic transaction calls row
 // after its commit, so the statement may have any result. If the rows are lost on their way, the caller gets
-// ErrUnknownOutcome.
+// ErrUnknownOutcome. Plain work repeats the statement then, so there it must only read.
 func (tx *Tx) Later(text string, args []any, row func(scan func(...any) error) error) error {
+	if w := tx.plain; w != nil {
+		w.reads = append(w.reads, plainRead{place: len(w.statements), row: row})
+		return tx.Do(text, args...)
+	}
 	o := tx.optimistic
 	if o == nil {
 		return tx.Each(text, args, row)

@@ -3,7 +3,10 @@
 package db
 
 import (
+	"bytes"
+	"errors"
 	"strconv"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -39,5 +42,41 @@ func TestLateOptimisticTxIsStopped(t *testing.T) {
 	})
 	if n := askServer(t, url, sqlNotes); n != "2" || err != nil {
 		t.Errorf("%s notes, want 2: %v", n, err)
+	}
+}
+
+// The same for plain work, whose sender has been told by then that nothing was written.
+func TestLatePlainWorkIsStopped(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	url := pgtest.Server(t).URL()
+	p := pgtest.Proxy(t, url)
+	db := openForPlainWork(t, p.URL())
+	var backend int
+	note := func(tx *Tx) error {
+		return errors.Join(plainNote(tx), tx.Later(`SELECT pg_backend_pid()`, nil, func(scan func(...any) error) error { return scan(&backend) }))
+	}
+	updatePlain(t, db, note)
+	if err := syscall.Kill(backend, syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	var isSent atomic.Bool
+	p.CutWhen(func(toServer bool, data []byte) bool {
+		isSent.CompareAndSwap(false, toServer && bytes.Contains(data, []byte(`"name":"note"`)))
+		return false
+	})
+	done := plainAside(db, note)
+	testrun.Await(t, "the batch", isSent.Load)
+	time.Sleep(100 * time.Millisecond) // the proxy does not tell when it has passed the bytes on
+	p.Cut()
+	err := <-done
+	if err := syscall.Kill(backend, syscall.SIGCONT); err != nil {
+		t.Fatal(err)
+	}
+	testrun.Await(t, "the session's end", func() bool {
+		return askServer(t, url, `SELECT count(*) FROM pg_stat_activity WHERE pid = `+strconv.Itoa(backend)) == "0"
+	})
+	if n := askServer(t, url, sqlNotes); n != "1" || !errors.Is(err, ErrNotPlain) {
+		t.Errorf("%s notes, want 1: %v", n, err)
 	}
 }

@@ -222,6 +222,7 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 	for range opt.Readers {
 		db.readers.put(db.adopt(server.Reader()))
 	}
+	db.addPlainSessions()
 	go db.commitLoop()
 	if !opt.MustExist {
 		go db.watchServer()

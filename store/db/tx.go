@@ -29,6 +29,7 @@ type Tx struct {
 	onCommit   []func()
 	counts     postgres.Counts   // see Decided and Delivered
 	optimistic *optimisticMember // nil unless this is a run of an optimistic transaction
+	plain      *plainWork        // nil outside UpdatePlain
 	trips      trips
 }
 
@@ -56,7 +57,7 @@ func (tx *Tx) Exec(text string, args ...any) (int64, error) {
 }
 
 func (tx *Tx) exec(use postgres.Use, text string, args []any) (changed int64, err error) {
-	if err := tx.begin(use, text, args); err != nil {
+	if err := tx.begin(use, text, args); err != nil || tx.plain != nil {
 		return 0, err
 	}
 	if tx.conn.direct != nil {
@@ -104,6 +105,9 @@ func (tx *Tx) begin(use postgres.Use, text string, args []any) error {
 	tx.statements++
 	if tx.optimistic != nil && tx.err == nil {
 		tx.err = tx.optimistic.answer(tx.conn, use, text, args)
+	}
+	if tx.plain != nil && tx.err == nil {
+		tx.err = tx.plain.add(use, text, args)
 	}
 	tx.sendAhead(text, args)
 	return tx.err

@@ -24,7 +24,7 @@ WHERE o.status='done' AND l.effect_key IS NULL;`
 WHERE l.how='local' AND e.effect_key IS NULL;`
 	// The counts that the outbox's triggers keep, beside the true ones. Tickets are summed in the order of an index,
 	// since any other GROUP BY sorts them all in memory.
-	sqlNoCountWrong = `SELECT effect_type, status, sum(n) FROM (SELECT effect_type, status, n FROM ticket_counts
+	sqlNoCountWrong = `SELECT effect_type, status, sum(n) FROM (SELECT effect_type, status, n FROM ` + outbox.TicketCounts + `
 UNION ALL SELECT effect_type, 'done', -count(*) FILTER (WHERE status = 'done') FROM outbox /*SQLite*/ INDEXED BY outbox_effect_type /*PostgreSQL*/ WHERE effect_type <> '' GROUP BY effect_type
 UNION ALL SELECT effect_type, status, -count(*) FROM outbox /*SQLite*/ INDEXED BY outbox_aside /*PostgreSQL*/
   WHERE status <> 'pending' AND status <> 'processing' AND status <> 'done' GROUP BY status, effect_type) AS counts

@@ -28,7 +28,7 @@ func atSchema110(t *testing.T, address string, write func(*shop.Tx) error) {
 	}
 	steps, err := all()
 	ok(t, err)
-	steps = slices.DeleteFunc(steps, func(s schema.Step) bool { return s.Version > 110 })
+	steps = pgtest.WithWriteLock(slices.DeleteFunc(steps, func(s schema.Step) bool { return s.Version > 110 }))
 	older, err := store.Open(t.Context(), address, db.Options{Readers: 1, Steps: func() ([]schema.Step, error) { return steps, nil }})
 	ok(t, err)
 	ok(t, errors.Join(older.Update(t.Context(), func(tx *outbox.Tx) error { return write(shop.In(tx)) }), older.Close()))

@@ -32,7 +32,7 @@ func openServer(ctx context.Context, url string) (*side, error) {
 }
 
 func (s server) lock(ctx context.Context) error {
-	return s.c.exec(ctx, `BEGIN; SELECT 1 FROM writer FOR UPDATE`)
+	return s.c.exec(ctx, `BEGIN; `+postgres.SQLLock)
 }
 
 // The version is read by postgres.Versions.ClosedByMove, and by next_seq. An INSERT reads neither, and meets the trigger at

@@ -38,10 +38,10 @@ type ClaimRequest struct {
 	// last ones of the claim.
 	Prefetch int
 	// Template is the attempt of any ticket of an own effect, whose request lacks only the key and the body. Request.Mapped
-	// says that the body is the payload. With it ClaimWith may begin the sends by itself: see Claim.Begun.
+	// says that the body is the payload. With it a plain claim begins the sends by itself: see Claim.Begun.
 	Template *Begin
-	// Announced says that a notification has told of a ticket for this claim: see db.DB.OnArrival.
-	Announced bool
+	// StepsNeedRead says that it must only claim the steps of runs, since the application's table is read before each.
+	StepsNeedRead bool
 
 	RetryPolicy    RetryPolicy                 // with tickets that can't be claimed or freed
 	OnWriteFailure func(WriteFailure, Outcome) // is told of each; may be nil
@@ -242,10 +242,8 @@ func (tx *Tx) checkClaim(c *Claim, r ClaimRequest) (all overview, kinds []string
 	if err := FollowClock(tx); err != nil {
 		return all, nil, err
 	}
-	if !r.Announced { // such a ticket is found without the floors, and its latency matters most
-		if err := tx.checkFloors(); err != nil {
-			return all, nil, err
-		}
+	if err := tx.checkFloors(); err != nil {
+		return all, nil, err
 	}
 	for _, v := range r.Void {
 		freed, parked, err := Free(tx, v)

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"comanda/store/db"
@@ -421,3 +422,6 @@ func (tx *Tx) raiseFloors(claimed []int64) error {
 func floorsMayLag(claimed []int64) bool {
 	return slices.ContainsFunc(claimed, func(id int64) bool { return id%500 == 0 })
 }
+
+// Admit has a server give the tickets of other clients their sequence numbers now.
+func Admit(ctx context.Context, d *DB) { db.Poll(ctx, d.file) }

@@ -61,72 +61,36 @@ func (d *DB) mustClaimApart() bool {
 // the attempts of the claim's tickets, and after that end other tickets. It must not change the claim's tickets before
 // their attempts, since their rows are read only once. It runs as an optimistic transaction with the given keys.
 //
-// A claim by r.Template gets its tickets only with its commit. with then runs before it, and is given an empty claim.
-//
 // It searches for no faulty ticket and frees no lease. After any error but an unknown outcome, nothing was written, and
 // DB.Claim may still succeed.
 func (d *DB) ClaimWith(ctx context.Context, r ClaimRequest, keys []string, with func(*Tx, Claim) error) (Claim, error) {
-	byTemplate := d.mayClaimByTemplate(r)
-	if r.Announced && !byTemplate {
-		db.Poll(ctx, d.file)
-	}
-	if len(r.Void) > 0 || (!byTemplate && d.mustClaimApart()) {
+	if len(r.Void) > 0 || d.mustClaimApart() {
 		return Claim{}, errClaimApart
 	}
 	if r.Token == "" {
 		r.Token = NewToken()
 	}
 	db.AdmitArrivals(ctx, d.file)
-	j := joinedClaim{request: r, with: with, made: readClocks(d.opt.Boot), began: time.Now(), byTemplate: byTemplate}
-	j.template.request = r
-	j.template.ofArrival = byTemplate && d.mayClaimArrival(r)
-	err := d.UpdateOptimistic(ctx, keys, j.run)
-	rowsWereLost := err != nil && j.template.committed
-	if rowsWereLost && j.template.readAgain(ctx, d, j.claim) == nil {
-		err = nil
-	}
-	if err != nil {
+	j := joinedClaim{request: r, with: with, made: readClocks(d.opt.Boot), began: time.Now()}
+	if err := d.UpdateOptimistic(ctx, keys, j.run); err != nil {
 		return Claim{}, err
-	}
-	if j.template.committed {
-		return j.template.result(ctx, d, j.claim), nil
 	}
 	return j.claim, nil
 }
 
 // joinedClaim is the state of a ClaimWith, whose transaction may run several times.
 type joinedClaim struct {
-	request    ClaimRequest
-	with       func(*Tx, Claim) error
-	made       reading
-	began      time.Time
-	byTemplate bool // it is tried first
+	request ClaimRequest
+	with    func(*Tx, Claim) error
+	made    reading
+	began   time.Time
 
-	claim    Claim
-	template templateClaim
-	wasSure  bool // a run of the general claim has gone to the server
+	claim   Claim
+	wasSure bool // a run of it has gone to the server
 }
 
 func (j *joinedClaim) run(tx *Tx) error {
 	tx.claimBegan = j.began
-	// An optimistic transaction whose statement has failed runs again under the lock, and there the general claim does better.
-	if !j.byTemplate || !tx.sql.IsOptimistic() {
-		return j.runGeneral(tx)
-	}
-	mayGo, err := j.template.open(tx, &j.claim, j.made)
-	if err != nil {
-		return err
-	}
-	if !mayGo {
-		return j.runGeneral(tx)
-	}
-	if err := j.with(tx, j.claim); err != nil {
-		return err
-	}
-	return j.template.write(tx, j.claim)
-}
-
-func (j *joinedClaim) runGeneral(tx *Tx) error {
 	tx.claiming = newClaiming(j.request)
 	if err := j.readOrGiveWay(tx); err != nil {
 		return err
@@ -179,9 +143,6 @@ func (tx *Tx) readClaim(c *Claim, made reading) error {
 		return err
 	}
 	if _, err := tx.drawAttempts(r.Token, ids); err != nil { // now, so that an optimistic transaction needs no further round trip
-		return err
-	}
-	if err := tx.reconsiderTemplate(*c, r, ids); err != nil {
 		return err
 	}
 	if err := tx.sql.AwaitAnswers(); err != nil {

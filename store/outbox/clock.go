@@ -27,22 +27,36 @@ type clockChange struct {
 	step    int64 // by how much the wall clock was set, in milliseconds; 0 for less than ClockStep
 }
 
+// storedClock is the row of the table clock.
+type storedClock struct {
+	boot   string
+	offset int64
+}
+
+func (tx *Tx) storedClock() (c storedClock, err error) {
+	_, err = tx.sql.Find(sqlClock, nil, &c.boot, &c.offset)
+	return c, err
+}
+
 func (tx *Tx) compareClock() (clockChange, error) {
 	boot, offset := tx.sql.ClockOffset()
 	if boot == "" {
 		return clockChange{}, nil
 	}
-	var storedBoot string
-	var storedOffset int64
-	if _, err := tx.sql.Find(sqlClock, nil, &storedBoot, &storedOffset); err != nil {
-		return clockChange{}, err
+	stored, err := tx.storedClock()
+	return stored.compare(boot, offset), err
+}
+
+func (stored storedClock) compare(boot string, offset int64) clockChange {
+	if boot == "" {
+		return clockChange{}
 	}
-	change := clockChange{boot: boot, offset: offset, newBoot: storedBoot != boot}
-	step := offset - storedOffset
+	change := clockChange{boot: boot, offset: offset, newBoot: stored.boot != boot}
+	step := offset - stored.offset
 	if !change.newBoot && max(step, -step) >= ClockStep.Milliseconds() {
 		change.step = step
 	}
-	return change, nil
+	return change
 }
 
 // Shifts the end of backoffs by the clock's step. Due times more than 24 h ahead are left alone, since they

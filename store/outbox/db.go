@@ -26,7 +26,8 @@ type DB struct {
 	orders OrderSQL
 	wake   chan struct{}
 
-	unusualTickets string // sqlUnusualTickets with the answers of orders
+	// The statements of these names, with the answers of orders.
+	unusualTickets, plainClaim, plainBegin, plainSucceed, plainInsert string
 
 	mu      sync.Mutex              // guards the two maps
 	passes  map[string]int64        // the last pass of each relay of this process, by holder, in Unix milliseconds
@@ -35,7 +36,7 @@ type DB struct {
 	floorsChecked atomic.Int64              // see checkFloors
 	contested     atomic.Bool               // another relay took tickets of the last optimistic claim
 	overtakenAt   atomic.Pointer[time.Time] // when that last happened to a ClaimWith
-	floorsLag     atomic.Bool               // the next claim by template raises them
+	plain         plainState
 
 	digests db.DigestCache
 	skipped skipList
@@ -52,9 +53,8 @@ type DB struct {
 
 // targetState is what a process remembers of a real target from one claim to the next.
 type targetState struct {
-	needsGeneral   atomic.Bool  // its latest tickets did not fit its template
-	halts          atomic.Int64 // see Claim.Interrupted
-	arrivalsToSkip atomic.Int64 // see arrivalBackoff
+	halts        atomic.Int64 // see Claim.Interrupted
+	plainBackoff plainBackoff
 }
 
 func (d *DB) stateOf(target string) *targetState {
@@ -69,7 +69,9 @@ func (d *DB) stateOf(target string) *targetState {
 // Open is [db.Open], and notes the signs by which MoveIn tells a copy from the original.
 func Open(ctx context.Context, path string, opt db.Options, above Above) (*DB, error) {
 	database := &DB{hooks: above.Hooks, runs: above.Runs.withDefaults(), orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
-	database.unusualTickets = above.Orders.Fill(sqlUnusualTickets)
+	fill := above.Orders.Fill
+	database.unusualTickets, database.plainClaim, database.plainBegin = fill(sqlUnusualTickets), fill(sqlPlainClaim), fill(sqlPlainBegin)
+	database.plainSucceed, database.plainInsert = fill(sqlPlainSucceed), fill(sqlPlainInsert)
 	database.passes, database.targets = map[string]int64{}, map[string]*targetState{}
 	if database.hooks == nil {
 		database.hooks = func(*Tx) Hooks { return noHooks{} }

@@ -16,7 +16,7 @@
 //   - lease.go frees the tickets of a relay that is dead or late, and holder.go tells whether it is dead. relays.go records
 //     the relays' passes and their pause.
 //
-// Three fast paths save commits or round trips: claim_with.go, claim_template.go and first_send.go.
+// Two fast paths save commits: claim_with.go and first_send.go. On PostgreSQL, plain.go commits beside other servers.
 //
 // The other subjects:
 //

@@ -48,6 +48,9 @@ func (tx *Tx) timeline() postgres.Timeline {
 	if !tx.db.OnServer() {
 		return ""
 	}
+	if timeline := tx.sql.PlainTimeline(); timeline != "" {
+		return timeline
+	}
 	return tx.db.server().Writer.Timeline
 }
 

@@ -33,9 +33,8 @@ func NewFirstSend(t NewTicket, request ClaimRequest, begin Begin, shop string) *
 	return &FirstSend{ticket: t, request: request, begin: begin, shop: shop, head: storedHead(begin.Request, begin.Target, begin.URL)}
 }
 
-// The shop may have a gate, ids and personal data for a ticket of one of its orders.
 const sqlUnusualTickets = `SELECT idempotency_key FROM (SELECT {?text AS idempotency_key, ?text AS aggregate_id, ?text AS effect_type}) AS outbox
-	WHERE (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) IS NOT NULL OR NOT ` + lacksDifference + ` OR ` + ofOrder + ` ORDER BY 1`
+	WHERE NOT ` + isOrdinary + ` ORDER BY 1`
 
 // UnusualKeys returns the keys of those tickets that only a claim may begin, since their past or their order must be read.
 func UnusualKeys(tx *Tx, tickets []NewTicket) (keys []string, err error) {
@@ -91,13 +90,23 @@ func AdmitFirstSends(tx *Tx, all []*FirstSend) (admitted []*FirstSend, err error
 			continue
 		}
 		s.ticketID, s.attemptID = ticketIDs[i], attemptIDs[i]
-		s.Attempt = Begun{Request: s.begin.Request}
-		s.Claim = tx.emptyClaim(s.request, made)
-		s.Claim.Tickets = []Ticket{s.ticket.asClaimed(0)}
-		s.Past = Past{Proven: target.isProvenAt(s.begin.Address), Delivery: target.Delivery}
+		s.admit(tx, target, made)
 		admitted = append(admitted, s)
 	}
 	return admitted, nil
+}
+
+// admit gives a send all but its ids.
+func (s *FirstSend) admit(tx *Tx, target Target, made reading) {
+	s.Attempt = Begun{Request: s.begin.Request}
+	s.Claim = tx.emptyClaim(s.request, made)
+	s.Claim.Tickets = []Ticket{s.ticket.asClaimed(0)}
+	s.Past = Past{Proven: target.isProvenAt(s.begin.Address), Delivery: target.Delivery}
+}
+
+func (s *FirstSend) setBegun(ticket, attempt int64) {
+	s.IsBegun, s.ticketID = true, ticket
+	s.Claim.Tickets[0].ID, s.Attempt.ID = ticket, attempt
 }
 
 // A key that was pruned is left out by a trigger.
@@ -119,8 +128,14 @@ func (tx *Tx) insertClaimed(ids []int64, rows []db.Row) error {
 	if err == nil && !areInserted {
 		return ErrIgnored
 	}
-	return err
+	if err != nil || !tx.db.OnServer() {
+		return err
+	}
+	return tx.sql.Do(sqlNoteLateIDs, db.IDList(ids))
 }
+
+// An id that was drawn before the lock may lie below those that a follower has told by then, as that of an application's ticket may.
+const sqlNoteLateIDs = `/*SQLite*/ SELECT $1 /*PostgreSQL INSERT INTO arrivals (seq, ticket_id) SELECT seq, id FROM outbox WHERE ` + isAmong + `*/`
 
 // asClaimed is the ticket as its first claim returns it.
 func (t NewTicket) asClaimed(id int64) Ticket {
@@ -178,10 +193,23 @@ func InsertFirstSends(tx *Tx, all []*FirstSend) error {
 		return err
 	}
 	for i, s := range all {
-		s.IsBegun, s.ticketID = true, ticketIDs[i]
-		s.Claim.Tickets[0].ID, s.Attempt.ID = ticketIDs[i], attemptIDs[i]
+		s.setBegun(ticketIDs[i], attemptIDs[i])
 	}
 	return nil
+}
+
+// By outbox_processing and attempts_ticket_id.
+const sqlFindFirstSend = `SELECT id, coalesce((SELECT a.id FROM attempts AS a WHERE a.ticket_id = outbox.id AND a.claim_token = $1 LIMIT 1), 0)
+	FROM outbox WHERE status = 'processing' AND claim_token = $1`
+
+// FindFirstSend follows a commit in doubt. It reports whether the send's rows were written and its claim stands, and gives it their ids.
+func FindFirstSend(tx *Tx, s *FirstSend) (bool, error) {
+	var ticket, attempt int64
+	found, err := tx.sql.Find(sqlFindFirstSend, []any{s.request.Token}, &ticket, &attempt)
+	if found {
+		s.setBegun(ticket, attempt)
+	}
+	return found, err
 }
 
 // TicketID is that of the step's row, once it is written.

@@ -30,7 +30,7 @@ func (h RunHooks) withDefaults() RunHooks {
 }
 
 // Hooks hear what happens to tickets. Each runs in the transaction of its cause, may write in it, and undoes it with an
-// error.
+// error. Plain work calls none, since its tickets are of own effects and of no order.
 type Hooks interface {
 	// BeforeInsert comes before tickets are added to orders that may have others.
 	BeforeInsert(tickets []NewTicket) error
@@ -40,7 +40,7 @@ type Hooks interface {
 	Accepted(ticket int64) error
 	// Changed says that a ticket went to review, or that its unknown sends were cleared up.
 	Changed(ticket int64) error
-	// BeforeDone comes before a statement that may make tickets done.
+	// BeforeDone comes before a statement that may make tickets done. For plain work it comes only once a minute.
 	BeforeDone() error
 	// Done names tickets that became done, once their ledger rows stand.
 	Done(tickets []int64, ledgerType string) error

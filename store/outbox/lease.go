@@ -263,11 +263,6 @@ func RenewLease(tx *Tx, c Claim, ticket int64) error {
 	return tx.sql.Do(sqlRenewLease, ticket, c.Token, tx.now)
 }
 
-// IsClaimed reports whether a ticket has the claim with a token.
-func (tx *Tx) IsClaimed(ticket int64, token string) (bool, error) {
-	return tx.sql.Find(`SELECT 1 FROM outbox WHERE id = $1 AND claim_token || '' = $2`, []any{ticket, token}, new(int64))
-}
-
 // The tickets of a claim, by outbox_processing alone.
 const sqlOfClaim = `SELECT id FROM outbox WHERE status = 'processing' AND claim_token = $1`
 

@@ -118,7 +118,7 @@ var ticketIndexes = []ticketIndex{
 
 // The ids that were given out, less the tickets that are done or stand in one of the indexes. Work on tickets leaves this
 // number as it is. It changes when an index loses a ticket, and harmlessly when an id is skipped or a row deleted.
-const sqlUnaccounted = `SELECT (SELECT coalesce(max(id), 0) FROM outbox) - (SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done')
+const sqlUnaccounted = `SELECT (SELECT coalesce(max(id), 0) FROM outbox) - (SELECT coalesce(sum(n), 0) FROM ` + TicketCounts + ` WHERE status = 'done')
 	- (SELECT count(*) FROM ` + inPending + `) - (SELECT count(*) FROM ` + inProcessing + `) - (SELECT count(*) FROM ` + inAside + `)`
 
 // IndexCheck compares the tickets in the outbox with those that a claim can see. It is for one goroutine.

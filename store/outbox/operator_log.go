@@ -345,7 +345,9 @@ func LogAll(tx *Tx, who string, code ActionCode, acts [][2]string) error {
 }
 
 // TicketSubject is how the operator log names a ticket.
-func TicketSubject(id int64) string { return fmt.Sprintf("ticket %d", id) }
+func TicketSubject(id int64) string { return ticketSubjectPrefix + decimal(id) }
+
+const ticketSubjectPrefix = "ticket "
 
 // Forgotten takes the place of a text that was erased.
 const Forgotten = "(forgotten)"

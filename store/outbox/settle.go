@@ -135,6 +135,10 @@ func (tx *Tx) expectDone(tickets []Ticket) {
 	tx.sql.Expect(len(rows), rows...)
 }
 
+// TicketCounts is the table with the counts of ended tickets, for a reader. PostgreSQL's view adds the plain commits that are not
+// folded yet. Those only make tickets done.
+const TicketCounts = `/*SQLite*/ ticket_counts /*PostgreSQL comanda_ticket_counts*/`
+
 // Tickets that become done with a new sequence number are counted here; the outbox's triggers count all other changes.
 const sqlCountDone = `INSERT INTO ticket_counts (effect_type, status, n) VALUES ($1, 'done', $2)
 	ON CONFLICT (effect_type, status) DO UPDATE SET n = ticket_counts.n + excluded.n`

@@ -72,6 +72,7 @@ var Moves = []Move{
 	{nil, StatusDead, "a bad row in an application's table", sqlInsertDeadLetter},
 	{nil, StatusProcessing, "a transition's start or step", sqlInsertClaimed},
 	{nil, StatusDone, "a function that has run inside its transition", sqlInsertCalled},
+	{nil, StatusDone + " " + StatusPending + " " + StatusProcessing, "a plain transition's start or step", sqlPlainInsert},
 
 	// A relay.
 	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},
@@ -79,8 +80,9 @@ var Moves = []Move{
 	{from(StatusPending), StatusProcessing, "an optimistic claim", sqlClaimAmong},
 	{from(StatusPending), StatusProcessing, "a claim that shares its transaction", sqlMarkClaiming},
 	{from(StatusPending), StatusProcessing, "a claim that also freezes its requests", sqlMarkAndFreeze},
-	{from(StatusPending), StatusProcessing, "a claim by template", sqlClaimByTemplate},
-	{from(StatusPending), StatusProcessing, "a claim that admits its ticket", sqlClaimArrival},
+	{from(StatusPending), StatusProcessing, "a plain claim", sqlPlainClaim},
+	{from(StatusProcessing), StatusDone, "a plain success", sqlPlainSucceed},
+	{from(StatusProcessing), StatusDone, "the plain start of a run", sqlPlainStarted},
 	{from(StatusProcessing), StatusDone, "a local effect", sqlDone},
 	{from(StatusProcessing), StatusDone, "local effects of one type on a file", sqlDoneOfType},
 	{from(StatusProcessing), StatusPending, "a try that is to be repeated", sqlRequeue},

@@ -133,7 +133,7 @@ func (f TicketFilter) query(now int64) (text string, args []any) {
 	return TicketLists[f.Status].All, []any{before, f.EffectType, f.Limit}
 }
 
-const sqlDoneOf = `SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done' AND ($1 = '' OR effect_type = $1)`
+const sqlDoneOf = `SELECT coalesce(sum(n), 0) FROM ` + TicketCounts + ` WHERE status = 'done' AND ($1 = '' OR effect_type = $1)`
 
 // doneOf is how many tickets of a type are done, or of all.
 func (tx *Tx) doneOf(effectType string) (n int64, err error) {

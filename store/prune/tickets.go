@@ -25,7 +25,7 @@ type ownEffect struct {
 }
 
 const sqlFinishedEffects = `SELECT DISTINCT c.effect_type, coalesce(r.keep_ms, 0), coalesce(r.looked_up, 0) <> 0
-	FROM ticket_counts AS c LEFT JOIN effect_retention AS r ON r.effect_type = c.effect_type
+	FROM ` + outbox.TicketCounts + ` AS c LEFT JOIN effect_retention AS r ON r.effect_type = c.effect_type
 	WHERE c.status IN ('done', 'discarded') AND c.n > 0 ORDER BY 1`
 
 // pruneOwnEffects prunes the finished tickets of all of an application's effects.

@@ -162,6 +162,41 @@ func (d DueRun) WithResult(step outbox.Ticket, result string) (DueRun, bool) {
 	return d, true
 }
 
+// StepsBefore is what Tx.TxStepsBefore would find for a step, of any effect.
+type StepsBefore struct {
+	Done  []TxStep
+	Undos []string
+}
+
+// StepsBeforeInMemory returns nil unless this process has seen all that precedes the plan's new steps. A step that has run inside
+// a transition has no row of comanda_tx_results, which it does not tell.
+func (r PlannedRun) StepsBeforeInMemory(definition workflow.Definition) *StepsBefore {
+	const mostTickets = 16 // it is asked for each new step
+	if r.Run.Parent != nil || (!r.isWhole && len(r.Run.Tickets) > 0) || len(r.Run.Tickets) > mostTickets || r.hasChildren() {
+		return nil
+	}
+	var before StepsBefore
+	for _, t := range r.ticketsAfterPlan() {
+		step, key := stepNamed(definition, t.Step), r.keyOf(t.Ref)
+		if t.Status == workflow.Done {
+			before.Done = append(before.Done, TxStep{Run: r.ID, Name: t.Step, Keys: []string{key}, effect: step.Effect, state: rowStored})
+		}
+		if step.Undo != "" {
+			before.Undos = append(before.Undos, key+":undo")
+		}
+	}
+	return &before
+}
+
+// Of leaves out the steps of other effects. Without a done step there is nothing to look for.
+func (b StepsBefore) Of(effects []string) StepsBefore {
+	b.Done = slices.DeleteFunc(slices.Clone(b.Done), func(s TxStep) bool { return !slices.Contains(effects, s.effect) })
+	if len(b.Done) == 0 {
+		return StepsBefore{}
+	}
+	return b
+}
+
 // Bytes is about the memory that a run takes.
 func (d DueRun) Bytes() int {
 	bytes := 1024 + len(d.Run.Input)

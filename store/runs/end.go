@@ -36,12 +36,16 @@ var sampleKinds = map[workflow.State]outbox.SampleKind{
 	workflow.Failed: outbox.SampleFailed, workflow.Cancelled: outbox.SampleCancelled,
 }
 
+func (e *RunEnding) sample() outbox.Sample {
+	return outbox.Sample{Target: e.Workflow, Kind: sampleKinds[e.State], Took: e.Took, ID: e.ID}
+}
+
 func (tx *Tx) sampleEnds(seq int64, all []PlannedRun) error {
 	var samples []outbox.Sample
 	for _, r := range all {
 		end := r.Ending(tx.sql.Now())
 		if end != nil {
-			samples = append(samples, outbox.Sample{Target: end.Workflow, Kind: sampleKinds[end.State], Took: end.Took, ID: end.ID})
+			samples = append(samples, end.sample())
 		}
 	}
 	return outbox.AddSamples(tx.outbox, seq, samples)
@@ -60,8 +64,7 @@ func (tx *Tx) storeEnds(all []PlannedRun) error {
 		if r.Plan.OnEnd == nil {
 			continue
 		}
-		t := outbox.NewTicket{AggregateID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: form.EndKey(r.firstKey(), string(r.Plan.State))}
-		t.Traceparent = r.traceparent
+		t := r.endTicket()
 		if r.doubtedSeq == 0 {
 			tickets = append(tickets, t)
 		} else if err := tx.addEndInDoubt(r, t); err != nil {
@@ -78,6 +81,12 @@ func (tx *Tx) storeEnds(all []PlannedRun) error {
 	}
 	_, err := tx.outbox.InsertTickets(tickets...)
 	return err
+}
+
+// endTicket is for a plan with an OnEnd.
+func (r PlannedRun) endTicket() outbox.NewTicket {
+	key := form.EndKey(r.firstKey(), string(r.Plan.State))
+	return outbox.NewTicket{AggregateID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: key, Traceparent: r.traceparent}
 }
 
 // addEndInDoubt presumes the ticket sent, unless the lost database can't have completed the run.

@@ -15,7 +15,7 @@ type RunCount struct {
 	N        int64          `json:"n"`
 }
 
-const sqlRunCounts = `SELECT workflow, state, n FROM run_counts WHERE n > 0 ORDER BY workflow, state`
+const sqlRunCounts = `SELECT workflow, state, n FROM /*SQLite*/ run_counts /*PostgreSQL comanda_run_counts*/ WHERE n > 0 ORDER BY workflow, state`
 
 // RunCounts counts the runs that are not pruned. Its cost does not grow with their number.
 func (tx *Tx) RunCounts() ([]RunCount, error) {

@@ -1,5 +1,7 @@
 package shop
 
+import "comanda/store/outbox"
+
 // Bucket counts the work of one span of time.
 type Bucket struct {
 	From    int64 // Unix milliseconds; the span ends where the next one begins
@@ -13,7 +15,7 @@ const MinuteMS = 60_000
 // The two counters as they stand: the end of a primary key, and a few rows.
 const (
 	SQLLastOrder = `SELECT coalesce(max(rowid), 0) FROM orders`
-	sqlDoneCount = `SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done'`
+	sqlDoneCount = `SELECT coalesce(sum(n), 0) FROM ` + outbox.TicketCounts + ` WHERE status = 'done'`
 )
 
 // Another process may have taken this minute's reading. Trimming counts by id, where a sequence would leave a gap at each rollback.

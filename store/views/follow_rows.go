@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"comanda/store/db"
+	"comanda/store/db/postgres"
 	"comanda/store/shop"
 )
 
@@ -23,6 +24,10 @@ const (
 
 // addedRows finds the rows that were added since.
 func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err error) {
+	floor, err := f.orderedFloor(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, of := range []struct {
 		text string
 		tell teller
@@ -31,7 +36,7 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 		{sqlEventsBack, tellEvent, nil}, {sqlOrdersBack, tellOrder, nil}, {sqlActsBack, tellAct, nil},
 		{sqlTicketsBack, nil, f.open},
 	} {
-		err := f.scanBack(ctx, of.text, func(id, seq int64, told bool) {
+		err := f.scanBack(ctx, of.text, floor, func(id, seq int64, told bool) {
 			if of.note != nil {
 				of.note[id] = struct{}{}
 			}
@@ -46,7 +51,7 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 	if err := f.watchArrivals(ctx); err != nil {
 		return nil, err
 	}
-	attempts, err := f.addedAttempts(ctx)
+	attempts, err := f.addedAttempts(ctx, floor)
 	for _, id := range slices.Sorted(maps.Keys(attempts)) {
 		f.tries[id] = struct{}{}
 		if attempts[id] <= to {
@@ -60,9 +65,9 @@ const sqlAttemptsSince = `SELECT id, seq FROM attempts WHERE ticket_id IN (SELEC
 
 // addedAttempts returns the sequence numbers of the new attempts, by id. An optimistic transaction draws its id before it has the lock, so
 // that may lie below those that are told. Its ticket is watched.
-func (f *Follower) addedAttempts(ctx context.Context) (map[int64]int64, error) {
+func (f *Follower) addedAttempts(ctx context.Context, floor int64) (map[int64]int64, error) {
 	seqs := map[int64]int64{}
-	err := f.scanBack(ctx, sqlAttemptsBack, func(id, seq int64, _ bool) { seqs[id] = seq })
+	err := f.scanBack(ctx, sqlAttemptsBack, floor, func(id, seq int64, _ bool) { seqs[id] = seq })
 	if err != nil || !f.db.HasOptimisticTx() {
 		return seqs, err
 	}
@@ -82,11 +87,7 @@ func (f *Follower) addedAttempts(ctx context.Context) (map[int64]int64, error) {
 	return seqs, nil
 }
 
-// A server keeps its arrivals for so many sequence numbers.
-const (
-	arrivalsKept = 100_000
-	sqlArrivals  = `SELECT /*SQLite*/ 0 WHERE $1 < 0 /*PostgreSQL ticket_id FROM arrivals WHERE seq = 0 UNION ALL SELECT ticket_id FROM arrivals WHERE seq > $1*/`
-)
+const sqlArrivals = `SELECT /*SQLite*/ 0 WHERE $1 < 0 /*PostgreSQL ticket_id FROM arrivals WHERE seq = 0 UNION ALL SELECT ticket_id FROM arrivals WHERE seq > $1*/`
 
 // watchArrivals watches the tickets of a server's other clients. One that commits late lies below those that are told.
 func (f *Follower) watchArrivals(ctx context.Context) error {
@@ -98,15 +99,30 @@ func (f *Follower) watchArrivals(ctx context.Context) error {
 		now, err = tx.sql.CommittedSeq()
 		return cmp.Or(err, tx.ids(sqlArrivals, f.open, f.seq))
 	})
-	if err != nil || now-f.seq < arrivalsKept {
+	if err != nil || now-f.seq < postgres.ArrivalsKept {
 		return err
 	}
 	return f.loadWatched(ctx, sqlTicketsFrom, f.open)
 }
 
-// scanBack walks from the newest row to the first that is told already. A row without a sequence number was inserted by
+const sqlLastCommitUpTo = `SELECT /*SQLite*/ $1 /*PostgreSQL seq FROM commits WHERE seq <= $1 ORDER BY id DESC LIMIT 1*/`
+
+// orderedFloor is the highest told number below which no row has a larger id than an untold one. Between two rows of a server's
+// commits, plain work draws its ids and its numbers in any order.
+func (f *Follower) orderedFloor(ctx context.Context) (floor int64, err error) {
+	if !f.db.OnServer() {
+		return f.seq, nil
+	}
+	err = f.db.View(ctx, func(tx *Tx) error {
+		_, err := tx.sql.Find(sqlLastCommitUpTo, []any{f.seq}, &floor)
+		return err
+	})
+	return floor, err
+}
+
+// scanBack passes on the untold rows, from the newest to the first at the floor. A row without a sequence number was inserted by
 // another client.
-func (f *Follower) scanBack(ctx context.Context, text string, row func(id, seq int64, told bool)) error {
+func (f *Follower) scanBack(ctx context.Context, text string, floor int64, row func(id, seq int64, told bool)) error {
 	id, seq := int64(math.MaxInt64), int64(0)
 	for more, page := true, 32; more; page = min(4*page, followRows) { // most calls find few new rows
 		n := 0
@@ -120,7 +136,7 @@ func (f *Follower) scanBack(ctx context.Context, text string, row func(id, seq i
 					return err
 				}
 				n++
-				if more = seq > f.seq || seq == 0; more && seq > 0 {
+				if more = seq > floor || seq == 0; more && seq > f.seq {
 					row(id, seq, told)
 				}
 				return nil

@@ -57,14 +57,14 @@ const (
 	sqlDepthPending = `SELECT effect_type, count(*), count(*) FILTER (WHERE ` + outbox.ScheduledAfter + `$1)
 	FROM outbox WHERE status = 'pending' GROUP BY effect_type`
 	sqlDepthProcessing = `SELECT +effect_type, 'processing', count(*) FROM outbox WHERE status = 'processing' GROUP BY +effect_type`
-	sqlDepthRest       = `SELECT effect_type, status, n FROM ticket_counts`
+	sqlDepthRest       = `SELECT effect_type, status, n FROM ` + outbox.TicketCounts
 )
 
 // sqlEver reads the largest id that each table ever had. On PostgreSQL tickets are counted instead, since each repeated
 // key uses an id up there.
 const sqlEver = `SELECT /*SQLite*/ coalesce(max(CASE name WHEN 'outbox' THEN seq END), 0), coalesce(max(CASE name WHEN 'external_effects_log' THEN seq END), 0),
 	coalesce(max(CASE name WHEN 'attempts' THEN seq END), 0) FROM sqlite_sequence
-	/*PostgreSQL tickets_gone + (SELECT coalesce(sum(n), 0) FROM ticket_counts) + (SELECT sum(count) FROM (` + sqlCountsOpen + `) AS open),
+	/*PostgreSQL tickets_gone + (SELECT coalesce(sum(n), 0) FROM comanda_ticket_counts) + (SELECT sum(count) FROM (` + sqlCountsOpen + `) AS open),
 	coalesce(pg_sequence_last_value('external_effects_log_id_seq'), 0), coalesce(pg_sequence_last_value('attempts_id_seq'), 0) FROM server_state*/`
 
 // Metrics reads the file in one transaction, and asks the disk, which may keep the caller waiting, how much room it has.

@@ -39,14 +39,14 @@ type Stats struct {
 const (
 	sqlCountsOpen = `SELECT 'pending', count(*) FROM outbox WHERE status = 'pending'
 	UNION ALL SELECT 'processing', count(*) FROM outbox WHERE status = 'processing'`
-	sqlCountsRest = `SELECT status, sum(n) FROM ticket_counts GROUP BY status`
+	sqlCountsRest = `SELECT status, sum(n) FROM ` + outbox.TicketCounts + ` GROUP BY status`
 )
 
 // The same for one effect type. Claimed tickets are few, and the plus has SQLite go through them.
 const (
 	sqlTypeOpen = `SELECT 'pending', count(*) FROM outbox WHERE status = 'pending' AND effect_type = $1
 	UNION ALL SELECT 'processing', count(*) FROM outbox WHERE status = 'processing' AND +effect_type = $1`
-	sqlTypeRest = `SELECT status, n FROM ticket_counts WHERE effect_type = $1`
+	sqlTypeRest = `SELECT status, n FROM ` + outbox.TicketCounts + ` WHERE effect_type = $1`
 )
 
 // An order has few tickets, by outbox_order_id.

@@ -148,15 +148,14 @@ var All = []Bug{
 	change("a set's books miss a new movement", "store/shop/book_write.go", "clear(tx.preloading().books)", "if !BUG { OLD }",
 		onBothDatabases(Test{"store", "TestPreloadedBookFollowsChanges"})),
 
-	// Claims by template, and prefetch.
-	change("a claim by template ignores a pause", "store/outbox/claim_template.go", "if !isOrdinary || !hasOwnTypeOnly || !leaseOutlastsSend",
-		"if c.Halted == HaltPaused && BUG { isOrdinary = true }; OLD",
-		byTests(Test{"relay/internal/lane", "TestTemplateClaimKeepsToTheTarget"})),
-	change("a claim by template begins a ticket that was tried", "store/outbox/claim_template.go", "if row.attempt != 0 {",
-		"if row.attempt == 0 && BUG { row.attempt = row.ID }; OLD",
-		byTests(Test{"relay", "TestTemplateClaimLeavesDecisionsToTheRelay"})),
-	change("a claim by template is not read again after a lost response", "store/outbox/claim_with.go", "err != nil && j.template.committed", "OLD && !BUG",
-		byTests(Test{"relay", "TestTemplateClaimOutlivesALostResponse"})),
+	// Plain work, and prefetch.
+	change("plain work rests on an old row of its target", "store/outbox/plain.go", "p.targets[name] = true", "if !BUG { OLD }",
+		byTests(Test{"relay/internal/lane", "TestPlainClaimKeepsToTheTarget"})),
+	change("a plain claim begins a ticket that was tried", "store/outbox/plain_claim.go", "if attempt != 0 {",
+		"if attempt == 0 && BUG { attempt = t.ID }; OLD",
+		byTests(Test{"relay", "TestPlainClaimLeavesDecisionsToTheRelay"})),
+	change("a plain commit whose response is lost counts as not written", "store/db/plain.go", "case !isCommitted:", "case !isCommitted || BUG:",
+		byTests(Test{"relay", "TestPlainClaimOutlivesALostResponse"})),
 	change("the default mode is prefetched", "store/outbox/claim_due.go", "delivery != AtLeastOnce", "(OLD && !BUG)",
 		onBothDatabases(Test{"store/outbox", "TestPrefetchTakesOnlyWhatMayWait"})),
 	change("a prefetched ticket outlives a pause", "relay/internal/send/worker.go", "j.Claim.Interrupted()", "(OLD && !BUG)",

@@ -2,11 +2,13 @@ package claims
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"comanda/relay/config"
+	"comanda/store/db"
 	"comanda/store/outbox"
 )
 
@@ -32,7 +34,10 @@ const VoidEvery = time.Second
 func (c *Claimer) FreeAndClaim(ctx context.Context, want outbox.ClaimRequest) (claim outbox.Claim, err error) {
 	err = c.WithVoidLeases(ctx, func(void []outbox.VoidLease) (_ outbox.Claim, err error) {
 		want.Void = void
-		claim, err = c.Opt.DB.Claim(ctx, want)
+		claim, err = c.Opt.DB.ClaimPlainly(want)
+		if errors.Is(err, db.ErrNotPlain) {
+			claim, err = c.Opt.DB.Claim(ctx, want)
+		}
 		return claim, err
 	})
 	return claim, err

@@ -14,6 +14,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Job is one ticket of a real target, with the claim under which a worker sends it.
@@ -63,7 +64,7 @@ type StepFacts struct {
 	RunKey       string                    // its $run; it may be "" unless it names that
 	ResultOfNull string                    // what it keeps of a response without JSON
 
-	HasNoTxStepsBefore bool // see send.HasNoTxStepsBefore
+	Before *runs.StepsBefore // see send.StepsBefore
 }
 
 // HasAttempt reports whether the attempt of a send is on disk, so that its request may leave.

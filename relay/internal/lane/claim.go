@@ -2,6 +2,7 @@ package lane
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"comanda/relay/internal/job"
 	"comanda/relay/internal/rules"
 	"comanda/relay/internal/sets"
+	"comanda/store/db"
 	"comanda/store/outbox"
 )
 
@@ -67,8 +69,13 @@ func (l *Lane) claimBy(room room, makeClaim func(outbox.ClaimRequest) (claimed, 
 
 // freeAndClaim claims tickets. Once in claims.VoidEvery it frees void leases in the same transaction, unless a new ticket waits for it.
 func (l *Lane) freeAndClaim(ctx context.Context, want outbox.ClaimRequest) (c claimed, err error) {
-	want.Announced = l.announced.Swap(false)
-	if want.Announced || time.Since(l.freedAt) <= claims.VoidEvery {
+	if l.announced.Swap(false) {
+		if c, err := l.claimPlainly(want, nil); !errors.Is(err, db.ErrNotPlain) {
+			return c, err
+		}
+		outbox.Admit(ctx, l.Target.Opt.DB.DB) // no other claim takes the ticket before that
+	}
+	if time.Since(l.freedAt) <= claims.VoidEvery {
 		return l.claim(ctx, want)
 	}
 	err = l.Target.Claimer.WithVoidLeases(ctx, func(void []outbox.VoidLease) (_ outbox.Claim, err error) {
@@ -84,6 +91,9 @@ func (l *Lane) freeAndClaim(ctx context.Context, want outbox.ClaimRequest) (c cl
 
 // claim claims tickets for a pass, and begins those that it can.
 func (l *Lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, error) {
+	if c, err := l.claimPlainly(want, nil); !errors.Is(err, db.ErrNotPlain) {
+		return c, err
+	}
 	if l.sender.BeginsWithClaim() {
 		c, err := l.claimAndBegin(ctx, want, nil)
 		if err == nil || claims.MayBeWritten(err) {
@@ -94,13 +104,18 @@ func (l *Lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, er
 	return withJobs(claim), err
 }
 
+// claimAfter is claimAndBegin, as plain work if it can be.
+func (l *Lane) claimAfter(ctx context.Context, want outbox.ClaimRequest, succeeded []*job.Job) (claimed, error) {
+	if c, err := l.claimPlainly(want, succeeded); !errors.Is(err, db.ErrNotPlain) {
+		return c, err
+	}
+	return l.claimAndBegin(ctx, want, succeeded)
+}
+
 // claimAndBegin claims tickets, begins those that it can, and records the successes of earlier jobs, in one transaction.
 func (l *Lane) claimAndBegin(ctx context.Context, want outbox.ClaimRequest, succeeded []*job.Job) (claimed, error) {
-	want.Template = l.template()
 	var c claimed
-	var began time.Duration
-	committed, err := l.Target.Opt.DB.ClaimWith(ctx, want, job.AggregatesOf(succeeded), func(tx *outbox.Tx, claim outbox.Claim) error {
-		began = l.Target.Uptime()
+	_, err := l.Target.Opt.DB.ClaimWith(ctx, want, job.AggregatesOf(succeeded), func(tx *outbox.Tx, claim outbox.Claim) error {
 		c = withJobs(claim)
 		if err := l.sender.BeginWithClaim(ctx, tx, c.Claim, c.jobs); err != nil {
 			return err
@@ -113,24 +128,28 @@ func (l *Lane) claimAndBegin(ctx context.Context, want outbox.ClaimRequest, succ
 	if err != nil {
 		return claimed{}, err
 	}
-	wentByTemplate := len(committed.Tickets) > len(c.jobs)
-	if wentByTemplate {
-		return l.withBegunJobs(committed, began), nil
-	}
 	return c, nil
 }
 
-// template is outbox.ClaimRequest.Template.
-func (l *Lane) template() *outbox.Begin {
-	if l.Target.Remote.Template == nil || !l.sender.BeginsWithClaim() {
-		return nil
+// claimPlainly is claimAndBegin as plain work. Its errors are those of outbox.DB.UpdatePlain.
+func (l *Lane) claimPlainly(want outbox.ClaimRequest, succeeded []*job.Job) (claimed, error) {
+	if !l.sender.DoesPlainWork() || !want.MayBePlain() {
+		return claimed{}, db.ErrNotPlain
 	}
-	attempt := l.Target.Attempt(&job.Job{Request: *l.Target.Remote.Template}, "send")
-	return &attempt
+	if l.Target.Remote.Template != nil && l.sender.BeginsWithClaim() {
+		want.Template = new(l.Target.Attempt(&job.Job{Request: *l.Target.Remote.Template}, "send"))
+		want.StepsNeedRead = l.Target.Opt.HasAppDB()
+	}
+	var claim outbox.Claim
+	began := l.Target.Uptime()
+	if err := l.sender.RecordPlainly(succeeded, func(p *outbox.Plain) error { return p.Claim(&claim, want) }); err != nil {
+		return claimed{}, err
+	}
+	return l.withBegunJobs(claim, began), nil
 }
 
-// withBegunJobs makes the jobs of a claim by template, which has taken most of its tickets through steps 1 to 4 of send. began is
-// the uptime before it wrote their attempts.
+// withBegunJobs makes the jobs of a plain claim, which may have taken its tickets through steps 1 to 4 of send. began is the
+// uptime before it wrote their attempts.
 func (l *Lane) withBegunJobs(claim outbox.Claim, began time.Duration) claimed {
 	c := withJobs(claim)
 	for _, j := range c.jobs {
@@ -196,7 +215,7 @@ func (l *Lane) handOn(b *backlog, succeeded []*job.Job) (recorded bool, err erro
 		return false, nil
 	}
 	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
-		return l.claimAndBegin(b.loop.Ctx, want, succeeded)
+		return l.claimAfter(b.loop.Ctx, want, succeeded)
 	})
 	if len(c.jobs) < workers || c.Probe {
 		l.endBacklog(b)

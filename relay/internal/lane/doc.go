@@ -23,9 +23,9 @@
 //
 // On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
 // claims apart for two seconds (store/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
-// checks the floors of the queue. Neither concerns a claim by template, which chooses its tickets under the write lock
-// (store/outbox/claim_template.go). It begins those that need no decision, and only claims the others. If it begins fewer
-// than half, or the first due ticket is large or may be poison, the target uses the general claim until its tickets fit again.
+// checks the floors of the queue. Neither concerns a plain claim (store/outbox/plain_claim.go), which an own effect tries first. It
+// begins the tickets that need no decision, and only claims the others. If the first due ticket is large or may be poison, it is
+// refused, and the general claim takes over.
 //
 // While an at-least-once lane prefetches, its results claim nothing. Its passes make all claims, each when half of the queue is
 // gone (room.go). The wait in that queue comes out of the target's timeout.

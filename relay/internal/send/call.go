@@ -9,6 +9,7 @@ import (
 	"comanda/relay/internal/job"
 	"comanda/store/db"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // call sends a request. If that calls a function, the job keeps its lease until the function returns.
@@ -18,7 +19,7 @@ func (s *Sender) call(ctx context.Context, j *job.Job, request outbox.Request) o
 	}
 	if s.target.Remote.Transactional {
 		ctx = s.withLeaseCheck(ctx, j)
-		ctx = context.WithValue(ctx, noTxStepsBeforeKey{}, j.Step.HasNoTxStepsBefore)
+		ctx = context.WithValue(ctx, stepsBeforeKey{}, j.Step.Before)
 	}
 	s.target.Claimer.Calls.Begin(&j.Ticket, j.Claim.Token)
 	defer s.target.Claimer.Calls.End(&j.Ticket)
@@ -85,11 +86,11 @@ func (s *Sender) withLeaseCheck(ctx context.Context, j *job.Job) context.Context
 	})
 }
 
-type noTxStepsBeforeKey struct{}
+type stepsBeforeKey struct{}
 
-// HasNoTxStepsBefore takes the context of a transactional function's call. It reports whether the relay has seen, as the call
-// began, that the step follows no other transactional step.
-func HasNoTxStepsBefore(ctx context.Context) bool {
-	hasNone, _ := ctx.Value(noTxStepsBeforeKey{}).(bool)
-	return hasNone
+// StepsBefore takes the context of a transactional function's call. It is nil unless the relay has seen, as the call began, which
+// steps its own follows.
+func StepsBefore(ctx context.Context) *runs.StepsBefore {
+	before, _ := ctx.Value(stepsBeforeKey{}).(*runs.StepsBefore)
+	return before
 }

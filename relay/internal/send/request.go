@@ -61,7 +61,7 @@ func (s *Sender) buildRequest(ctx context.Context, j *job.Job) *job.End {
 	return nil
 }
 
-// checkFrozenPayload ends a job whose function must not get its payload. A claim by template freezes a request unchecked, and the
+// checkFrozenPayload ends a job whose function must not get its payload. A plain claim freezes a request unchecked, and the
 // process may die after that claim. So the check comes before each call whose request the job has not built itself.
 func (s *Sender) checkFrozenPayload(j *job.Job) *job.End {
 	mayBeUnchecked := s.target.Rules.InCode() && s.target.Remote.Template != nil && s.target.Opt.DB.HasOptimisticTx()

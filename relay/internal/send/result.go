@@ -14,6 +14,7 @@ import (
 	"comanda/relay/internal/rules"
 	"comanda/relay/internal/sets"
 	"comanda/relay/internal/steps"
+	"comanda/store/db"
 	"comanda/store/outbox"
 )
 
@@ -57,6 +58,9 @@ func (s *Sender) recordInSet(j *job.Job) error {
 
 // RecordSet records a set of plain successes in a transaction of their own.
 func (s *Sender) RecordSet(succeeded []*job.Job) error {
+	if err := s.RecordPlainly(succeeded, func(*outbox.Plain) error { return nil }); !errors.Is(err, db.ErrNotPlain) {
+		return err
+	}
 	return s.target.Opt.DB.UpdateOptimistic(context.Background(), job.AggregatesOf(succeeded), s.Recorder(succeeded))
 }
 

@@ -51,8 +51,12 @@ func (r *Rules) askStepGate(tx *outbox.Tx, j *job.Job) (gate runs.StepGate, err 
 	}
 	err = tx.Together(
 		func() (err error) { gate, err = runs.In(tx).AskStepGate(j.Ticket); return err },
-		func() (err error) {
-			j.Step.HasNoTxStepsBefore, err = runs.In(tx).HasNoTxStepsBefore(j.Ticket.Key)
+		func() error {
+			hasNone, err := runs.In(tx).HasNoTxStepsBefore(j.Ticket.Key)
+			j.Step.Before = nil
+			if hasNone {
+				j.Step.Before = &runs.StepsBefore{}
+			}
 			return err
 		})
 	return gate, err

@@ -19,7 +19,8 @@ type transition struct {
 	ended   []Job
 	offered []Job // as Sends
 
-	state atomic.Int32 // see withdraw
+	state     atomic.Int32 // see withdraw
+	isWritten bool         // as plain work, whatever becomes of the rest of its set
 
 	// Without a plan, these say how its run goes on. By default the planner takes over.
 	isContinued bool           // by a further transition
@@ -178,7 +179,8 @@ func NeedsAppDB(r runs.PlannedRun) bool {
 
 // offer looks for the workers of a plan's steps. like has the fields that are the same for all.
 func (e *Engine) offer(t *transition, like Step) {
-	like.RunKey, like.IsFirst = t.Run.Key, len(t.Run.Tickets) == 0 && t.Run.Parent == nil
+	like.RunKey = t.Run.Key
+	like.Before = func() *runs.StepsBefore { return t.StepsBeforeInMemory(e.relay.Definition(t.Digest)) }
 	for i, added := range t.Plan.Add {
 		if !t.MayBegin(added) {
 			continue

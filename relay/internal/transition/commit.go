@@ -60,7 +60,7 @@ func (e *Engine) commitUnless(ctx context.Context, t *transition) error {
 		}
 		<-s.ended
 	}
-	err := s.err
+	err := t.errorOf(s.err)
 	if len(s.all) > 1 && IsFaultOfOneRow(err) {
 		err = e.write([]*transition{t})
 	}
@@ -128,8 +128,20 @@ func (t *transition) bytes() int {
 	return bytes
 }
 
+// write commits transitions, in one transaction unless only some are plain work. errorOf tells whom its error concerns.
 func (e *Engine) write(all []*transition) error {
-	return e.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) error { return e.writeIn(tx, all) })
+	others, err := e.writePlainly(all)
+	if err != nil || len(others) == 0 {
+		return err
+	}
+	return e.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) error { return e.writeIn(tx, others) })
+}
+
+func (t *transition) errorOf(ofSet error) error {
+	if t.isWritten {
+		return nil
+	}
+	return ofSet
 }
 
 func (e *Engine) writeIn(tx *outbox.Tx, all []*transition) error {

@@ -33,6 +33,8 @@ type Relay interface {
 
 	// Record writes the results of ended jobs.
 	Record(tx *outbox.Tx, ended []Job) error
+	// RecordPlainly is Record as plain work, for jobs that MayEndPlainly.
+	RecordPlainly(p *outbox.Plain, ended []Job) error
 	// Committed follows the commit of a transition, and wakes those whom it concerns.
 	Committed(t *runs.Transition)
 	// WakePlanner says that a run is due which no transition will plan.
@@ -45,7 +47,9 @@ type Step struct {
 	RunKey string
 	Result workflow.ResultExpression
 
-	IsFirst     bool // no step of its run or of an ancestor has ended
+	// Before is runs.PlannedRun.StepsBeforeInMemory. Only a transactional effect asks.
+	Before func() *runs.StepsBefore
+
 	IsCall      bool // its function is to run inside the transition
 	IsUnderLock bool
 }
@@ -65,6 +69,9 @@ type Job interface {
 	Begin()
 	// Report follows the commit of a call's outcome.
 	Report()
+
+	// MayEndPlainly reports whether its success can be plain work.
+	MayEndPlainly() bool
 
 	// Ticket is known once its step is begun.
 	Ticket() outbox.Ticket

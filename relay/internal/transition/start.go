@@ -86,12 +86,12 @@ func (e *Engine) StartClaimed(claim outbox.Claim) (others []outbox.Ticket) {
 		return claim.Tickets
 	}
 	e.opt.Crash("plan.before_write")
-	if e.commitBatch(loop, all, nil) != nil {
-		return claim.Tickets
+	err := e.commitBatch(loop, all, nil)
+	if err == nil {
+		e.opt.Crash("plan.after_commit")
 	}
-	e.opt.Crash("plan.after_commit")
 	return slices.DeleteFunc(slices.Clone(claim.Tickets), func(ticket outbox.Ticket) bool {
-		return slices.ContainsFunc(all, func(t *transition) bool { return t.IsStarted && t.ID == ticket.ID })
+		return slices.ContainsFunc(all, func(t *transition) bool { return t.errorOf(err) == nil && t.IsStarted && t.ID == ticket.ID })
 	})
 }
 

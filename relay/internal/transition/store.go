@@ -42,6 +42,7 @@ func (e *Engine) commitBatch(loop context.Context, all []*transition, calls []<-
 		err = e.write(all)
 	}
 	for _, t := range all {
+		err := t.errorOf(err)
 		if loop == nil && err == nil {
 			e.relay.Committed(t.Transition)
 		}

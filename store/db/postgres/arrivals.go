@@ -19,7 +19,7 @@ import (
 // It sends a ticket that fails by its own fault to review, so an error that it returns is no single ticket's.
 
 const (
-	hasArrivals = `EXISTS (SELECT 1 FROM arrivals WHERE seq = 0) AND has_table_privilege('arrivals', 'UPDATE')`
+	hasArrivals = `EXISTS (SELECT 1 FROM arrivals WHERE seq = 0)`
 	sqlAdmit    = `SELECT admit_tickets()`
 
 	// SQLFirstUnadmitted has the columns of SQLHeld, for the first arrival if that is not new and a process runs that
@@ -34,6 +34,9 @@ type Admission struct {
 	Tickets int64
 	Took    time.Duration
 }
+
+// ArrivalsKept is for how many sequence numbers a row of arrivals stays, as in the schema's function number_arrivals.
+const ArrivalsKept = 100_000
 
 // admittedAtOnce is the limit in the schema's function number_arrivals.
 const admittedAtOnce = 500
@@ -50,7 +53,7 @@ func (w *Writer) admit(ctx context.Context) {
 		w.newest, w.admitFails = all[1].number(0), false
 		w.Admitted = Admission{all[0].number(0), time.Since(began)}
 		if w.Admitted.Tickets > 0 { // the bell may have been silent
-			w.announceWork()
+			w.server.announceWork(w.server.name)
 		}
 	case fault != Busy && fault != Lost && !w.admitFails:
 		w.admitFails = true
@@ -284,6 +287,7 @@ const announceAfter = IdleAfter / 2
 const (
 	arrivalPrefix = "ticket:" // of the schema's function note_arrival; the ticket's type follows
 	probePayload  = "probe"
+	plainPayload  = "plain" // its sender must poll fast too, since it may be the only one to fold
 )
 
 const (
@@ -295,16 +299,15 @@ const (
 
 // announceWork follows each commit of work. The NOTIFY is a transaction of its own, on another session. So it can't delay
 // or fail the commit, and it has nothing to sync while it holds the server's lock for notifications.
-func (w *Writer) announceWork() {
-	s := w.server
+func (s *Server) announceWork(payload string) {
 	now := s.config.Uptime()
-	othersPollFast := w.workedAt != 0 && now-w.workedAt < announceAfter.Milliseconds()
-	w.workedAt = now
+	before := s.workedAt.Swap(now)
+	othersPollFast := before != 0 && now-before < announceAfter.Milliseconds()
 	if othersPollFast {
 		return
 	}
 	s.running.Go(func() { // Close waits for it, since a command ends right after its commit
-		_, _ = s.aside.first(context.Background(), Statement{sqlNotify, []any{s.name}}) // after an error the slow poll finds the work
+		_, _ = s.aside.first(context.Background(), Statement{sqlNotify, []any{payload}}) // after an error the slow poll finds the work
 	})
 }
 

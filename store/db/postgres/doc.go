@@ -1,12 +1,13 @@
 // Package postgres is package db's side of a PostgreSQL server. It alone opens a shop's connections to one.
 //
-// It keeps SQLite's rule of one writer at a time: a write begins by locking the one row of the table writer, and ends by
-// appending a row to commits. An optimistic transaction does all that in one round trip.
+// It keeps SQLite's rule of one writer at a time: a write begins by taking the write lock, and ends by appending a row to
+// commits. An optimistic transaction does all that in one round trip. Only plain work shares the lock.
 //
 // # The files, in reading order
 //
 //  1. A transaction: write.go and read.go, and errors.go for the kinds of failures.
 //  2. An optimistic one: optimistic.go records its statements, and optimistic_batch.go rehearses and commits them.
+//     plain.go commits plain work, and finds out what became of it.
 //  3. A session: conn.go, with address.go for the URL and the login, and values.go for arguments, results and the dialect.
 //     driver.go puts it behind database/sql, plans.go renews its plans, and together.go lets callers share round trips.
 //  4. A start: server.go checks the server, migrate.go applies the steps, and schema.go finds the schema and lists its
@@ -30,14 +31,14 @@
 //
 // Its INSERT takes no lock and no sequence number. At COMMIT a deferred trigger appends its id to arrivals, which gives the
 // order of commits. The poll for other processes' commits then calls admit_tickets(), one statement that takes the write lock
-// for up to 500 tickets. It numbers them, lowers the floors, puts them in line and marks their orders for the index. A claim
-// passes over a ticket until then, and a follower finds it in arrivals, since its id may be old (TestLateCommitIsFollowed). A
+// for up to 500 tickets. It numbers them, lowers the floors, puts them in line and marks their orders for the index. Any but a
+// plain claim passes over a ticket until then, and a follower finds it in arrivals, since its id may be old (TestLateCommitIsFollowed). A
 // role that may not take the write lock is refused every change that needs it, by a trigger that names the cause
 // (TestRoleWithRightsOnOutboxAlone).
 //
 // The poll comes every 75 ms, and at once when the bell rings (arrivals.go). The same trigger draws
 // a number from the sequence arrivals_bell, and notifies with the ticket's type if that is 1. A sleeping lane of that type
-// may then admit and claim it in one transaction (store/outbox/claim_template.go), and the poll follows later. A relay
+// then claims it as plain work, which gives it its number (store/outbox/plain_claim.go), and the poll follows later. A relay
 // listens on a session of its own, and sets the sequence to 0 after a rest without arrivals, which lasts 10 to 75 ms. So a busy
 // application does not notify. The bell is only a hint. When a poll or a probe finds a ticket that it did not announce, it is
 // armed again. No object that the trigger uses is unlogged, since a promoted standby may be unable to read one

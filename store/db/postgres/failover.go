@@ -28,7 +28,7 @@ const remembered = 100_000
 
 // remember follows each commit of this process.
 func (w *Writer) remember(c commit) {
-	w.saw(c.id, c.token)
+	w.saw(c.id, c.token, plainCommit{})
 	w.server.ownCommit.Store(c.id)
 	if len(w.acknowledged) == 2*remembered {
 		w.acknowledged = slices.Delete(w.acknowledged, 0, remembered)
@@ -53,17 +53,27 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 		}
 		return r.number(0) == 0
 	}
+	lostPlain, err := w.lostPlain(ctx, w.server.plain.revoke())
 	missed := lacks(w.seen.id, w.seen.token)
+	if err == nil && w.seen.plain.token != 0 {
+		var gone []plainCommit
+		gone, err = w.lostPlain(ctx, []plainCommit{w.seen.plain})
+		missed = missed || len(gone) > 0
+	}
 	kept := sort.Search(len(w.acknowledged), func(i int) bool { return lacks(w.acknowledged[i].id, w.acknowledged[i].token) })
 	if err != nil {
 		return err
 	}
-	w.missed = missed
-	if missed || kept < len(w.acknowledged) {
+	gone := slices.Clone(w.acknowledged[kept:])
+	for _, c := range lostPlain {
+		gone = append(gone, commit{token: c.token})
+	}
+	w.missed = missed || len(lostPlain) > 0 // its own plain commits are no sightings
+	if w.missed || len(gone) > 0 {
 		w.intact = nil
 	}
 	var note []Statement
-	if gone := w.acknowledged[kept:]; len(gone) > 0 {
+	if len(gone) > 0 {
 		var sum Counts
 		for _, c := range gone {
 			sum.Orders += c.Orders
@@ -73,22 +83,30 @@ func (w *Writer) recordLoss(ctx context.Context) (err error) {
 	}
 	if _, err = w.commit(ctx, note...); err == nil {
 		w.acknowledged, w.compared = w.acknowledged[:kept], w.session
+		w.server.plain.forget(lostPlain)
 	}
 	return err
 }
 
 // compareAtLast looks for the acknowledged commits before this process forgets them, and warns if it can't.
 func (w *Writer) compareAtLast() {
-	if len(w.acknowledged) == 0 || !w.server.config.Serves {
+	plain := w.server.plain.revoke()
+	if len(w.acknowledged)+len(plain) == 0 || !w.server.config.Serves {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	last := w.acknowledged[len(w.acknowledged)-1]
+	var checks []string // the last plain commit may be before or after the Writer's
+	for _, last := range w.acknowledged[max(0, len(w.acknowledged)-1):] {
+		checks = append(checks, fmt.Sprintf("(SELECT count(*) FROM commits WHERE id = %d AND token = %d)", last.id, last.token))
+	}
+	for _, last := range plain[max(0, len(plain)-1):] {
+		checks = append(checks, fmt.Sprintf("(SELECT count(*) FROM comanda_plain_commits WHERE token = %d)", last.token))
+	}
 	if _, err := w.Others(ctx); err != nil {
 		w.server.config.Log.Warn("this process stops before it could compare its acknowledged orders with the database. If an asynchronous standby takes over, "+
 			"give the check to `comanda sql` before any comanda starts: 0 means that commits are missing, so ask the targets what they did, then have the senders repeat their orders",
-			"check", fmt.Sprintf("SELECT count(*) FROM commits WHERE id = %d AND token = %d", last.id, last.token), "error", err)
+			"check", "SELECT "+strings.Join(checks, " * "), "error", err)
 		return
 	}
 	w.server.followUpgrade(ctx)
@@ -150,13 +168,20 @@ func (w *Writer) AcceptLoss(ctx context.Context) error {
 	return err
 }
 
-// TrimCommits removes old rows of commits.
+// TrimCommits removes the old rows of commits, of plain commits and of arrivals.
 func (s *Server) TrimCommits(ctx context.Context) error {
-	const sqlTrim = `DELETE FROM commits WHERE id < least((SELECT min(id) FROM commits) + 10000, (` + sqlNewest + `) - $1)`
+	const (
+		sqlTrim         = `DELETE FROM commits WHERE id < least((SELECT min(id) FROM commits) + 10000, (` + sqlNewest + `) - $1)`
+		sqlTrimArrivals = `DELETE FROM arrivals WHERE ctid = ANY (ARRAY(SELECT ctid FROM arrivals
+		WHERE seq BETWEEN 1 AND (SELECT value FROM sequence) - $1 ORDER BY seq LIMIT 10000 FOR UPDATE SKIP LOCKED))`
+	)
 	for {
-		all, err := s.aside.first(ctx, Statement{sqlTrim, []any{remembered}})
-		if err != nil || all[0].Changed == 0 {
+		all, err := s.aside.first(ctx, Statement{sqlTrim, []any{remembered}}, Statement{Text: sqlTrimPlain}, Statement{sqlTrimArrivals, []any{ArrivalsKept}})
+		if err != nil {
 			return err
+		}
+		if !slices.ContainsFunc(all, func(r Result) bool { return r.Changed > 0 }) {
+			return nil
 		}
 	}
 }
@@ -194,7 +219,8 @@ type witness struct {
 // sighting is the newest commit of any process, as this one last read or made it.
 type sighting struct {
 	id, token  int64
-	at, uptime int64 // by the database's clock, and by this machine's
+	plain      plainCommit // the newest after that one, if there is any
+	at, uptime int64       // by the database's clock, and by this machine's
 	on         *pgconn.PgConn
 	timeline   Timeline
 	endedAt    int64 // the uptime at which that session was found to have ended, or 0
@@ -207,9 +233,9 @@ const witnessFor = 5 * time.Minute
 func (w *Writer) Unsettled() bool { return w.missed || w.promoted }
 
 // saw notes the newest commit. A commit on a history that is still in question is no evidence.
-func (w *Writer) saw(id, token int64) {
+func (w *Writer) saw(id, token int64, plain plainCommit) {
 	if !w.Unsettled() {
-		w.seen = sighting{id: id, token: token, at: w.server.Now().UnixMilli(), uptime: w.server.config.Uptime(), on: w.session, timeline: w.Timeline}
+		w.seen = sighting{id: id, token: token, plain: plain, at: w.server.Now().UnixMilli(), uptime: w.server.config.Uptime(), on: w.session, timeline: w.Timeline}
 		w.server.seenCommit.Store(id)
 	}
 }
@@ -219,7 +245,8 @@ func (w *Writer) mustCompare() bool {
 	return w.seen.id != 0 && w.seen.on != w.session && w.compared != w.session
 }
 
-const sqlLastWrite = `SELECT origin = tables_origin(), (SELECT at FROM commits WHERE token IS NOT NULL ORDER BY id DESC LIMIT 1) FROM server_state WHERE id = 1`
+const sqlLastWrite = `SELECT origin = tables_origin(), greatest((SELECT at FROM commits WHERE token IS NOT NULL ORDER BY id DESC LIMIT 1),
+	(SELECT at FROM comanda_plain_commits WHERE names IS NOT NULL ORDER BY seq DESC LIMIT 1)) FROM server_state WHERE id = 1`
 
 // judgeTimeline runs under the lock. It reports whether to let go and wait, so that a command or a server that has just
 // started does not begin an epoch which a running server would spare the shop.
@@ -308,6 +335,7 @@ const longestSilence = 4 * time.Second
 
 // noteSessionEnd is the Conn.onLost of a Writer.
 func (w *Writer) noteSessionEnd() {
+	w.server.plain.revoke()
 	if w.session == w.seen.on && w.seen.endedAt == 0 {
 		w.seen.endedAt = w.server.config.Uptime()
 	}

@@ -19,6 +19,8 @@ const (
 	ofNoExtension = `NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`
 	sqlChecksum   = `SELECT checksum FROM schema_steps WHERE version = $1`
 	sqlNoteStep   = `INSERT INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, now_ms())`
+	// It is SQLLock without the schema's function, which older schemas lack. So it folds nothing.
+	sqlLockAnySchema = sqlVersions + ` AND pg_advisory_xact_lock(` + lockClass + `, 'writer'::regclass::oid::int)::text = '' FOR UPDATE`
 	// Released programs compare their schema with oldest, so raising it stops them.
 	sqlSetVersion = `UPDATE writer SET oldest = $1, version = $1`
 )
@@ -102,7 +104,7 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 		}
 	}
 	if _, err = c.script(ctx, begin); err == nil && !empty {
-		todo, err = s.missing(ctx, c, sqlLock)
+		todo, err = s.missing(ctx, c, sqlLockAnySchema)
 	}
 	if err == nil && !empty {
 		err = s.limitLockWait(ctx, c)

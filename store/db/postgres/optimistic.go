@@ -34,7 +34,6 @@ const (
 type OptimisticTx struct {
 	Numbers
 	Alone    bool // its statements are not mixed with those of other transactions
-	Admits   bool // its commit admits the arrivals first
 	Thorough bool // every result is rehearsed, after all the writes before it: a trigger may change any table
 
 	guesses *Guesses
@@ -76,7 +75,6 @@ func NewOptimisticTx(g *Guesses) *OptimisticTx {
 func (tx *OptimisticTx) Restart() {
 	tx.steps, tx.writes, tx.settled, tx.open, tx.hint, tx.Alone = tx.steps[:0], tx.writes[:0], 0, 0, nil, false
 	tx.openWrite = false
-	tx.Admits = false
 }
 
 // Outdate drops the answers too.

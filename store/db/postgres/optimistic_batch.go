@@ -78,7 +78,7 @@ func (w *Writer) Rehearse(ctx context.Context, txs []*OptimisticTx) error {
 		for i := range tx.steps[:last+1] {
 			if s := &tx.steps[i]; s.key.after > 0 && s.key.after <= tx.settled && (s.asks || s.writes()) {
 				if len(b.statements) == reads {
-					w.addLock(&b, rand.Int64(), false)
+					w.addLock(&b, rand.Int64())
 				}
 				b.add(s.Statement, part{tx, s})
 			}
@@ -189,7 +189,7 @@ const (
 	sqlWaitFor   = `SELECT set_config('lock_timeout', $1, true)`
 	// All that Begin has checked must still stand ($1), and findOut must not have given the batch up ($2, $3).
 	sqlBatchHead = `SELECT id, set_config('comanda.seq', seq::text, true), ` + sqlWaitForRows + `, CASE
-	WHEN concat((SELECT v FROM (` + sqlVersions + `) AS v), (SELECT s FROM (` + sqlSettings + `) AS s), (SELECT t FROM (` + sqlDamage + `) AS t)) <> $1
+	WHEN ` + standingBefore + ownSession + standingAfter + ` <> $1
 	OR EXISTS (SELECT 1 FROM commits WHERE id > $2 AND token = $3) THEN overtaken() END FROM commits WHERE id = (` + sqlNewest + `)`
 	sqlAppendBatch = `INSERT INTO commits (id, seq, token) SELECT id + 1, greatest(seq, ` + sqlSeqBefore + ` + $1), $2 FROM commits
 	WHERE id = (` + sqlNewest + `) AND ($3 OR current_setting('comanda.wrote', true) = 'on') RETURNING id, seq`
@@ -205,16 +205,12 @@ func (w *Writer) OptimisticAllowed() bool {
 	return w.connected() && w.compared == w.session && w.standing != "" && w.recorded == w.Timeline && !w.Unsettled()
 }
 
-// addLock begins a batch's transaction, and returns the place of the statement that reads the newest commit. An admission
-// comes just before that one, so the batch's sequence numbers follow those of the admitted tickets.
-func (w *Writer) addLock(b *batch, token int64, admits bool) int {
+// addLock begins a batch's transaction, and returns the place of the statement that reads the newest commit.
+func (w *Writer) addLock(b *batch, token int64) int {
 	waits := min(optimisticLockWait, w.server.config.BusyTimeout/5)
 	b.add(Statement{Text: `BEGIN`})
 	b.add(Statement{sqlWaitFor, []any{strconv.FormatInt(max(1, waits.Milliseconds()), 10)}})
-	b.add(Statement{Text: sqlLock})
-	if admits {
-		b.add(Statement{Text: sqlAdmit})
-	}
+	b.add(Statement{Text: SQLLock})
 	b.add(Statement{sqlBatchHead, []any{w.standing, w.newest, ^token}})
 	return len(b.statements) - 1
 }
@@ -236,8 +232,6 @@ type Committed struct {
 	Wrote bool
 	Seq   int64 // the last number of the sequence, if the batch took any and it is known
 	Late  error // why the results of Late statements are missing
-
-	Admitted int64 // tickets of other programs
 }
 
 // CommitOptimistic sends the lock, optimistic transactions that are sure, and COMMIT in one round trip. After an error nothing
@@ -245,8 +239,7 @@ type Committed struct {
 func (w *Writer) CommitOptimistic(ctx context.Context, txs []*OptimisticTx, counts Counts) (done Committed, err error) {
 	own := commit{token: rand.Int64(), Counts: counts}
 	c := composer{texts: w.checkedTexts, before: map[*OptimisticTx]int64{}}
-	admits := slices.ContainsFunc(txs, func(tx *OptimisticTx) bool { return tx.Admits })
-	head := w.addLock(&c.batch, own.token, admits)
+	head := w.addLock(&c.batch, own.token)
 	if err := c.addTransactions(txs); err != nil {
 		return done, err
 	}
@@ -257,9 +250,6 @@ func (w *Writer) CommitOptimistic(ctx context.Context, txs []*OptimisticTx, coun
 		appended := all[len(c.statements)-1]
 		w.newest, own.id = all[head].number(0), appended.number(0)
 		c.deliver(all)
-		if admits {
-			done.Admitted = all[head-1].number(0)
-		}
 		if c.taken > 0 {
 			done.Seq = appended.number(1)
 		}
@@ -273,8 +263,11 @@ func (w *Writer) CommitOptimistic(ctx context.Context, txs []*OptimisticTx, coun
 		w.own++
 		w.remember(own)
 	}
+	if err == nil {
+		w.permitPlainWork()
+	}
 	if done.Wrote && c.taken > 0 {
-		w.announceWork()
+		w.server.announceWork(w.server.name)
 	}
 	return done, w.afterBatch(ctx, err)
 }

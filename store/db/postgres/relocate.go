@@ -57,7 +57,7 @@ func Relocate(ctx context.Context, from, to string, steps []schema.Step, onlyChe
 }
 
 func relocate(ctx context.Context, c *Conn, target address, steps []schema.Step) error {
-	r, err := c.script(ctx, `BEGIN; `+sqlLock+`; SELECT current_schema()`)
+	r, err := c.script(ctx, `BEGIN; `+sqlLockAnySchema+`; SELECT current_schema()`)
 	if err != nil {
 		return err
 	}

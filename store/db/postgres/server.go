@@ -42,10 +42,12 @@ type Server struct {
 	clock   clock
 	hearts  hearts
 	plans   plans
+	plain   plainState
 	damage  atomic.Pointer[Damage]
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
+	workedAt              atomic.Int64 // the uptime at this process's last commit of work, or 0
 	loggedLoss            atomic.Int64 // in commits
 	ownCommit, seenCommit atomic.Int64 // the newest ids in commits that the Writer has made and seen
 }
@@ -76,6 +78,7 @@ func Open(ctx context.Context, config Config) (*Server, error) {
 	s.hearts = hearts{own: map[string]bool{}, seen: map[string]heart{}, onDeath: func() {}}
 	s.aside = s.newConn(`SET synchronous_commit = local; SET lock_timeout = '1s'`, connectWithin)
 	s.Writer = s.newWriter()
+	s.plain.drawTokens()
 	for _, step := range []func(context.Context) error{s.admit, s.migrate, s.refresh} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, s.Close())

@@ -24,13 +24,15 @@ type Writer struct {
 
 	Admitted Admission // by the last call of Others
 	Sequence int64     // the last sequence number taken, as Others has last read it
-	workedAt int64     // the uptime at this process's last commit of work, or 0
+
+	othersPlain, othersUnfolded int64 // how often Others has found new plain commits of other processes, and how many it last found
 
 	admitFails   bool // and the log says so
 	acknowledged []commit
 	compared     *pgconn.PgConn // the session on which they were last looked for
 	intact       []string       // the numbers of the timelines since this process last missed a commit
 
+	backend      string // the session's sqlBackend
 	found        string // all that Begin has last read, as one text
 	standing     string // the same once optimistic transactions are allowed; "" after the next Begin, or if a batch has found it changed
 	checkedTexts map[checkedStatement]string
@@ -42,12 +44,13 @@ const durableCommits = `SELECT set_config('synchronous_commit', CASE current_set
 // retryPause lies between two tries to reach a server that is away.
 const retryPause = 100 * time.Millisecond
 
-// newWriter sets the limits of the write lock. A process that is stopped, or cut off, loses it after 2 s, before the
+// writerSession has the limits of the write lock. A process that is stopped, or cut off, loses it after 2 s, before the
 // others give up.
+const writerSession = `SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000;
+	SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET statement_timeout = 0`
+
 func (s *Server) newWriter() *Writer {
-	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000;
-	SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET statement_timeout = 0; SET lock_timeout = %d`,
-		byIndex, durableCommits, max(1, s.config.BusyTimeout.Milliseconds()))
+	settings := fmt.Sprintf(`%s; %s; %s; SET lock_timeout = %d`, byIndex, durableCommits, writerSession, max(1, s.config.BusyTimeout.Milliseconds()))
 	w := &Writer{Conn: s.newConn(settings, s.writeTimeout()), server: s, checkedTexts: map[checkedStatement]string{}}
 	w.onLost = w.noteSessionEnd
 	return w
@@ -59,17 +62,32 @@ func (s *Server) writeTimeout() time.Duration { return s.config.BusyTimeout + 5*
 // The lock has a statement of its own, since one that waits reads other rows as they were before it waited. The shorter
 // limit is for rows and keys that another client's open transaction holds: all writers wait meanwhile.
 const (
-	sqlLock        = sqlVersions + ` FOR UPDATE`
+	// SQLLock takes the write lock alone. Programs of older schemas wait for the row of writer, and then find their version gone.
+	SQLLock        = sqlVersions + ` AND comanda_write_lock() FOR UPDATE`
 	sqlNewest      = `SELECT max(id) FROM commits`
 	sqlWaitForRows = `set_config('lock_timeout', '20ms', true)`
-	sqlLocked      = `SELECT (` + sqlNewest + `), ` + sqlWaitForRows
-	sqlSettings    = `SELECT ` + sqlSyncs + `, current_setting('comanda.session', true), (SELECT clock FROM server_state WHERE id = 1),
-	(SELECT timeline FROM server_state WHERE id = 1), timeline()`
+	sqlLocked      = `SELECT (` + sqlNewest + `), ` + sqlWaitForRows + `, ` + sqlBackend
+	sqlSettings    = settingsBefore + ownSession + settingsAfter
+	ownSession     = `current_setting('comanda.session', true)`
+	settingsBefore = `SELECT ` + sqlSyncs + `, `
+	settingsAfter  = `, clock, timeline, timeline() FROM server_state WHERE id = 1`
+	// Around the name of the Writer's session, these two give Writer.found.
+	standingBefore = `concat((SELECT v FROM (` + sqlVersions + `) AS v), (SELECT s FROM (` + settingsBefore
+	standingAfter  = settingsAfter + `) AS s), (SELECT t FROM (` + sqlDamage + `) AS t))`
 	// The sequence is appended to, not updated: beside a long pg_dump every commit would walk all versions of one row.
 	sqlAppend = `INSERT INTO commits (id, seq, token) SELECT id + 1, coalesce($1, seq), $2 FROM commits ORDER BY id DESC LIMIT 1 RETURNING id`
 	sqlFind   = `SELECT id FROM commits WHERE id > $1 AND token = $2 ORDER BY id LIMIT 1`
-	sqlWatch  = `SELECT id, ` + commitMark + `, (SELECT timeline FROM server_state WHERE id = 1), timeline(), ` + hasArrivals + `, seq
-	FROM commits WHERE id = (` + sqlNewest + `)`
+)
+
+// The poll reads the newest commit, and the plain commits that are not part of the sequence yet. It folds those at most every
+// 500 ms over all processes, since all plain work waits meanwhile.
+const (
+	foldIsDue = `plain.seq IS NOT NULL AND abs(now_ms() - commits.at) >= 500`
+	sqlWatch  = `SELECT id, coalesce(commits.token, commits.at), (SELECT timeline FROM server_state WHERE id = 1), timeline(),
+	(` + hasArrivals + ` OR ` + foldIsDue + `) AND has_table_privilege('arrivals', 'UPDATE'), greatest(commits.seq, plain.seq), plain.seq, plain.token,
+	(SELECT count(*) FROM comanda_plain_commits WHERE seq > commits.seq AND token + 0 NOT BETWEEN $1 AND $2)
+	FROM commits LEFT JOIN LATERAL (SELECT seq, token FROM comanda_plain_commits WHERE seq > commits.seq AND names IS NOT NULL
+		ORDER BY seq DESC LIMIT 1) AS plain ON true WHERE id = (` + sqlNewest + `)`
 )
 
 // SQLWaitForTables lengthens the open transaction's wait to just above the second after which the server looks for a
@@ -79,7 +97,7 @@ const SQLWaitForTables = `SELECT set_config('lock_timeout', '1200ms', true)`
 // Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
 func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	w.standing, w.keepLines = "", true
-	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlSettings}, Statement{Text: sqlDamage}, Statement{Text: sqlLocked})
+	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: SQLLock}, Statement{Text: sqlSettings}, Statement{Text: sqlDamage}, Statement{Text: sqlLocked})
 	w.keepLines = false
 	w.logOutage(err)
 	switch {
@@ -107,6 +125,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		return Versions{}, err
 	}
 	w.compared, w.changed, w.newest = w.session, false, all[4].number(0)
+	w.backend = all[4].text(2)
 	w.recorded, w.Timeline = Timeline(all[2].text(3)), Timeline(all[2].text(4))
 	if !w.KeptCommitsSince(w.Timeline) {
 		w.intact = append(w.intact, w.Timeline.number())
@@ -126,19 +145,23 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	return versionsIn(all[1]), nil
 }
 
-// A session that waits for the rest of a batch is not idle, so none of the server's timeouts ends it. A move's COPY waits
-// in the same way.
-const sqlEndStalled = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE backend_xid = (SELECT xmax FROM writer WHERE id = 1)
-	AND usename = session_user AND application_name IN ('comanda', current_setting('application_name'))
-	AND state = 'active' AND wait_event = 'ClientRead' AND query_start < now() - interval '500ms' AND query NOT LIKE 'COPY %'`
+// A session that waits for the rest of a batch, or for room for its results, is not idle, so none of the server's timeouts ends it.
+// A move's COPY waits in the same way.
+const sqlEndStalled = `SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE pid IN (SELECT pid FROM pg_locks
+		WHERE locktype = 'advisory' AND classid = ` + lockClass + ` AND objid = 'writer'::regclass AND objsubid = 2 AND granted)
+	AND datname = current_database() AND usename = session_user AND application_name IN ('comanda', current_setting('application_name'))
+	AND state = 'active' AND wait_event IN ('ClientRead', 'ClientWrite') AND query_start < now() - interval '500ms' AND query NOT LIKE 'COPY %'`
 
-// endStalled follows a wait for the lock in vain. It ends the session of another comanda that has the lock and only a part
-// of its batch. That process finds out by its token that nothing was written.
+// lockClass is the first key of the write lock, as in the schema's function comanda_write_lock.
+const lockClass = `1668246881`
+
+// endStalled follows a wait for the lock in vain. It ends the sessions of other comandas that have the lock and only a part
+// of their batch. Such a process finds out by its token that nothing was written.
 func (w *Writer) endStalled(ctx context.Context, err error) {
-	if !WaitedForRow(err) {
+	if FaultOf(err) != Busy {
 		return
 	}
-	if ended, _ := w.one(ctx, sqlEndStalled); ended.number(0) == 1 { // the next wait tries again
+	if ended, _ := w.one(ctx, sqlEndStalled); ended.number(0) > 0 { // the next wait tries again
 		w.server.config.Log.Warn("another comanda had stalled while it held the write lock, so its session was ended")
 	}
 }
@@ -163,6 +186,9 @@ func (w *Writer) Commit(ctx context.Context, seq *int64, counts Counts) error {
 		if errors.Is(err, errSilent) { // another try would wait as long
 			return failure{err, Away}
 		}
+		if err == nil {
+			w.permitPlainWork()
+		}
 		return err
 	}
 	c := commit{token: rand.Int64(), Counts: counts}
@@ -177,8 +203,9 @@ func (w *Writer) Commit(ctx context.Context, seq *int64, counts Counts) error {
 	}
 	w.own++
 	w.remember(c)
+	w.permitPlainWork()
 	if seq != nil {
-		w.announceWork()
+		w.server.announceWork(w.server.name)
 	}
 	return nil
 }
@@ -203,49 +230,62 @@ func (w *Writer) commit(ctx context.Context, before ...Statement) ([]Result, err
 // transaction has ended, and its token is there or not. An optimistic one may not have had the lock yet, and is given up.
 func (w *Writer) findOut(ctx context.Context, token int64, isOptimistic bool, cause error) (int64, error) {
 	after := w.newest
-	for giveUp := time.Now().Add(w.server.config.BusyTimeout); ; {
-		var all []Result
-		_, err := w.Begin(ctx)
+	all, err := w.askUnderLock(ctx, func() []Statement {
 		ask := []Statement{{sqlFind, []any{after, token}}}
 		if isOptimistic && !w.promoted { // or else it was sent to another server
 			ask = append(ask, Statement{sqlGiveUp, []any{after, token, ^token}})
 		}
+		return ask
+	})
+	if err != nil {
+		return 0, failure{fmt.Errorf("%v; when asked for the outcome: %v", cause, err), Unknown}
+	}
+	if all[0].Len() == 0 {
+		return 0, cause
+	}
+	return all[0].number(0), nil
+}
+
+// askUnderLock commits statements in a transaction of their own. It waits for a server that is away, as long as for the lock.
+func (w *Writer) askUnderLock(ctx context.Context, ask func() []Statement) (all []Result, err error) {
+	for giveUp := time.Now().Add(w.server.config.BusyTimeout); ; time.Sleep(retryPause) {
+		_, err = w.Begin(ctx)
 		if err == nil {
-			all, err = w.commit(ctx, ask...)
+			all, err = w.commit(ctx, ask()...)
 		}
-		switch {
-		case err == nil && len(all[0].rows) == 0:
-			return 0, cause
-		case err == nil:
-			return all[0].number(0), nil
-		case time.Now().After(giveUp):
-			return 0, failure{fmt.Errorf("%v; when asked for the outcome: %v", cause, err), Unknown}
+		if err == nil || time.Now().After(giveUp) {
+			return all, err
 		}
-		time.Sleep(retryPause)
 	}
 }
 
 // Others returns a number that changes when another process or client has committed. It runs between transactions, and
-// on a new session records lost commits as Begin does. It admits other clients' tickets.
+// on a new session records lost commits as Begin does. It admits other clients' tickets, and folds plain commits.
 func (w *Writer) Others(ctx context.Context) (int64, error) {
 	w.Admitted = Admission{}
-	all, err := w.first(ctx, Statement{Text: sqlWatch})
+	tokens := w.server.plain.tokens
+	all, err := w.first(ctx, Statement{sqlWatch, []any{tokens, tokens + tokensPerProcess}})
 	w.logOutage(err)
 	if err != nil {
 		return 0, err
 	}
-	w.Sequence = all[0].number(5)
+	found := all[0]
+	newest, unfolded := found.number(0), found.number(8)
+	w.Sequence = found.number(5)
+	if unfolded > 0 && unfolded != w.othersUnfolded {
+		w.othersPlain++
+	}
+	w.othersUnfolded = unfolded
 	if w.mustCompare() {
 		_, err = w.Begin(ctx)
 		w.Rollback()
-	} else {
-		w.promoted = Timeline(all[0].text(3)).PromotedSince(Timeline(all[0].text(2)))
-		w.saw(all[0].number(0), all[0].number(1))
-		w.newest = all[0].number(0)
-		if all[0].number(4) == 1 && !w.Unsettled() {
-			w.admit(ctx)
-			return w.newest - w.own, nil
-		}
+		return newest - w.own + w.othersPlain, err
 	}
-	return all[0].number(0) - w.own, err
+	w.promoted = Timeline(found.text(3)).PromotedSince(Timeline(found.text(2)))
+	w.saw(newest, found.number(1), plainCommit{seq: found.number(6), token: found.number(7)})
+	w.newest = newest
+	if found.number(4) == 1 && !w.Unsettled() {
+		w.admit(ctx)
+	}
+	return w.newest - w.own + w.othersPlain, nil
 }

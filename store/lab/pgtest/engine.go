@@ -5,6 +5,8 @@ import (
 	"os"
 	"sync"
 	"testing"
+
+	"comanda/schema"
 )
 
 // EngineVar is the environment variable whose value "postgres" gives the ordinary tests a schema in place of each file.
@@ -37,7 +39,7 @@ func FileOnly(t testing.TB, matter string) {
 // HoldWriteLock takes the write lock on a client with one connection, until release or the end of the test. release commits.
 func HoldWriteLock(t testing.TB, client *sql.DB) (release func()) {
 	t.Helper()
-	if _, err := client.Exec(Either(`BEGIN IMMEDIATE`, `BEGIN; SELECT 1 FROM writer FOR UPDATE`)); err != nil {
+	if _, err := client.Exec(Either(`BEGIN IMMEDIATE`, `BEGIN; SELECT 1 FROM writer WHERE comanda_write_lock() FOR UPDATE`)); err != nil {
 		t.Fatalf("take the write lock: %v", err)
 	}
 	release = sync.OnceFunc(func() { _, _ = client.Exec(`COMMIT`) }) // the test may have closed the client
@@ -67,4 +69,14 @@ func Trigger(name, event, condition string, do Action) string {
 // DropTrigger returns the SQL that undoes Trigger.
 func DropTrigger(name string) string {
 	return Either(`DROP TRIGGER IF EXISTS `+name+`;`, `DROP FUNCTION IF EXISTS `+name+` CASCADE;`)
+}
+
+// WithWriteLock lets today's program write to a schema from before plain work, whose last step keeps its checksum. It changes no
+// steps of SQLite.
+func WithWriteLock(steps []schema.Step) []schema.Step {
+	const firstOnServer = 31
+	if steps[0].Version >= firstOnServer {
+		steps[len(steps)-1].SQL += `; CREATE OR REPLACE FUNCTION comanda_write_lock() RETURNS boolean RETURN true;`
+	}
+	return steps
 }

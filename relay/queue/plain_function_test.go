@@ -11,7 +11,7 @@ import (
 )
 
 // On PostgreSQL a function's claim stores its request and its attempt before the payload is checked.
-func TestFunctionThatIsClaimedByTemplate(t *testing.T) {
+func TestFunctionThatIsClaimedPlainly(t *testing.T) {
 	pgtest.Long(t)
 	database := pgtest.URL(t)
 	calls := make(chan queue.Ticket[purchase], 100)
@@ -40,7 +40,7 @@ func TestFunctionThatIsClaimedByTemplate(t *testing.T) {
 				return key
 			}
 		}
-		t.Fatal("no ticket was claimed by template")
+		t.Fatal("no ticket was begun by its claim")
 		return ""
 	}
 	wantLastCall := func(key string, cents int) {

@@ -53,7 +53,7 @@ func randomJSON(r *rand.Rand, depth int, isObject bool) string {
 	return "{" + strings.Join(parts, ",") + space() + "}"
 }
 
-// sampleTickets returns tickets that a claim by template must begin, and then some that it may leave to the relay.
+// sampleTickets returns tickets that a plain claim must begin, and then some that it may leave to the relay.
 func sampleTickets() (all []sampleTicket, plain int) {
 	r := rand.New(rand.NewPCG(7, 5))
 	keys := []string{"hook:", "user_", "a b.", "ñ😀", `"\`, strings.Repeat("k", 240), strings.Repeat("ñ", 300)}
@@ -110,7 +110,7 @@ const sqlWatchClaims = `CREATE TABLE by_template (ticket_id bigint);
 	CREATE TRIGGER note_claim AFTER INSERT ON attempts FOR EACH ROW EXECUTE FUNCTION note_claim()`
 
 // deliverSamples runs a relay on a new database until it has ended the tickets. It returns their rows, and how many of the
-// first ones a claim by template has begun.
+// first ones a plain claim has begun.
 func deliverSamples(t *testing.T, settings, shop string, tickets []sampleTicket, first int) (rows []string, byTemplate int) {
 	t.Helper()
 	must := func(_ any, err error) {
@@ -160,7 +160,7 @@ func deliverSamples(t *testing.T, settings, shop string, tickets []sampleTicket,
 	return rows, byTemplate
 }
 
-// On PostgreSQL a claim by template builds requests in SQL. They must be the bytes that the relay would have built, since either
+// On PostgreSQL a plain claim builds requests in SQL. They must be the bytes that the relay would have built, since either
 // may repeat the other's send.
 func TestBothClaimsWriteTheSameRows(t *testing.T) {
 	pgtest.Long(t)

@@ -17,13 +17,13 @@ import (
 	"comanda/store/restore"
 )
 
-type templated struct{ *relaytest.Templated }
+type plain struct{ *relaytest.Plain }
 
-func newTemplated(t *testing.T) templated { return templated{relaytest.NewTemplated(t)} }
+func newPlain(t *testing.T) plain { return plain{relaytest.NewPlain(t)} }
 
-func (s templated) runner() *Runner { return remoteRunner(s.T, s.DB, s.Remote) }
+func (s plain) runner() *Runner { return remoteRunner(s.T, s.DB, s.Remote) }
 
-func (s templated) awaitEnds(tickets int64) {
+func (s plain) awaitEnds(tickets int64) {
 	s.Helper()
 	testrun.Await(s.T, "all tickets to end", func() bool {
 		c := relaytest.Counts(s.T, s.DB)
@@ -31,14 +31,14 @@ func (s templated) awaitEnds(tickets int64) {
 	})
 }
 
-// The response to its COMMIT holds the claim's rows.
-func TestTemplateClaimOutlivesALostResponse(t *testing.T) {
-	s := newTemplated(t)
+// The response to its commit holds the claim's rows.
+func TestPlainClaimOutlivesALostResponse(t *testing.T) {
+	s := newPlain(t)
 	const tickets = 60
 	relaytest.Put(t, s.DB, tickets)
 	var wasCut atomic.Bool
 	s.Proxy.CutWhen(func(toServer bool, data []byte) bool {
-		isClaim := !toServer && bytes.Contains(data, []byte("test:O-40")) && bytes.Contains(data, []byte("COMMIT"))
+		isClaim := !toServer && bytes.Contains(data, []byte("test:O-40")) && bytes.Contains(data, []byte("INSERT 0 1"))
 		wasCut.CompareAndSwap(false, isClaim)
 		return isClaim
 	})
@@ -51,7 +51,7 @@ func TestTemplateClaimOutlivesALostResponse(t *testing.T) {
 }
 
 // Ticket 12 is in a backlog. It must end as by the general claim, and the template must serve again after it.
-func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
+func TestPlainClaimLeavesDecisionsToTheRelay(t *testing.T) {
 	ignored := func(event, condition string) string {
 		return `CREATE FUNCTION own() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$;
 			CREATE TRIGGER own BEFORE ` + event + ` FOR EACH ROW WHEN (` + condition + `) EXECUTE FUNCTION own()`
@@ -71,7 +71,7 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 		"its attempt is ignored":     {ignored(`INSERT ON attempts`, `NEW.ticket_id = 12`), outbox.StatusReview, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newTemplated(t)
+			s := newPlain(t)
 			const tickets = 40
 			relaytest.Put(t, s.DB, tickets)
 			s.Ask(c.change)
@@ -81,8 +81,8 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 			if got := relaytest.Ticket(t, s.DB, 12); got.Status != c.status || did["test:O-12"] != c.sends || sent != tickets-1+c.sends {
 				t.Errorf("it is %s after %d sends, and there were %d in all: %s", got.Status, did["test:O-12"], sent, got.Detail)
 			}
-			if s.Ask(`SELECT bool_or(template) FROM claimed_by WHERE ticket_id = 12`) == "t" {
-				t.Error("a claim by template has begun it")
+			if s.Ask(`SELECT bool_or(is_begun_by_claim) FROM claimed_by WHERE ticket_id = 12`) == "t" {
+				t.Error("a plain claim has begun it")
 			}
 			added := int64(tickets)
 			testrun.Await(t, "a later ticket to go by the template", func() bool {
@@ -92,7 +92,7 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 					return err
 				})
 				s.awaitEnds(added)
-				return s.Ask(`SELECT bool_or(template) FROM claimed_by WHERE ticket_id > 30`) == "t"
+				return s.Ask(`SELECT bool_or(is_begun_by_claim) FROM claimed_by WHERE ticket_id > 30`) == "t"
 			})
 		})
 	}
@@ -100,7 +100,7 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 
 // A caller that repeats single passes takes an empty one for the end.
 func TestSinglePassTakesALargeTicket(t *testing.T) {
-	s := newTemplated(t)
+	s := newPlain(t)
 	relaytest.Put(t, s.DB, 1)
 	s.Ask(`UPDATE outbox SET payload = '"' || repeat('x', 20000) || '"'`)
 	if got := runOnce(t, s.runner()); got.Done != 1 {
@@ -109,8 +109,8 @@ func TestSinglePassTakesALargeTicket(t *testing.T) {
 }
 
 // The original database may have sent the tickets that are added before the catch-up.
-func TestTemplateClaimMindsAnEpoch(t *testing.T) {
-	s := newTemplated(t)
+func TestPlainClaimMindsAnEpoch(t *testing.T) {
+	s := newPlain(t)
 	s.Ask(`INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)
 		VALUES ('taken over by an asynchronous standby', 1, 2, '', 0, 0, next_seq(), '{}')`)
 	relaytest.Put(t, s.DB, 2)
@@ -121,13 +121,13 @@ func TestTemplateClaimMindsAnEpoch(t *testing.T) {
 	s.Ask(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-3', 'test', '{}', 'test:O-3')`)
 	runOnce(t, s.runner())
 	wantSent(t, s.Gateway, "test:O-3")
-	if s.Ask(`SELECT template FROM claimed_by WHERE ticket_id = 3`) != "t" {
+	if s.Ask(`SELECT is_begun_by_claim FROM claimed_by WHERE ticket_id = 3`) != "t" {
 		t.Error("the ticket from after the catch-up did not go by the template")
 	}
 }
 
-func TestTemplateClaimPassesAHeldRow(t *testing.T) {
-	s := newTemplated(t)
+func TestPlainClaimPassesAHeldRow(t *testing.T) {
+	s := newPlain(t)
 	relaytest.Put(t, s.DB, 40)
 	holder, err := pgx.Connect(t.Context(), s.URL)
 	if err != nil {
@@ -148,9 +148,9 @@ func TestTemplateClaimPassesAHeldRow(t *testing.T) {
 	}
 }
 
-// A claim by template chooses under the write lock, so no relay overtakes another, and none has more in doubt than workers.
-func TestTwoRelaysClaimByTemplate(t *testing.T) {
-	s := newTemplated(t)
+// A plain claim skips the rows of other claims, so no relay overtakes another, and none has more in doubt than workers.
+func TestTwoRelaysClaimPlainly(t *testing.T) {
+	s := newPlain(t)
 	const tickets = 300
 	s.Gateway.Set(func(_ context.Context, l outbox.Request) outbox.Reply {
 		const most = `SELECT max(n) FROM (SELECT count(*) AS n FROM outbox WHERE status = 'processing' GROUP BY lease_holder) AS each_relay`
@@ -170,7 +170,7 @@ func TestTwoRelaysClaimByTemplate(t *testing.T) {
 
 // One statement numbers the ticket, claims it and writes its attempt.
 func TestNotificationTriggersTheClaim(t *testing.T) {
-	s := newTemplated(t)
+	s := newPlain(t)
 	s.Ask(`CREATE TABLE writes (ticket_id bigint);
 		CREATE FUNCTION note_write() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO writes VALUES (NEW.id); RETURN NULL; END $$;
 		CREATE TRIGGER note_write AFTER UPDATE ON outbox FOR EACH ROW WHEN (OLD.status = 'pending') EXECUTE FUNCTION note_write()`)
