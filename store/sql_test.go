@@ -142,6 +142,12 @@ func variants() (texts []string) {
 
 var statement = regexp.MustCompile(`^\s*(/\*SQLite\*/\s*)?(SELECT|INSERT|UPDATE|DELETE|WITH)\b`)
 
+// isPlainWork reports whether a statement is one of those that only PostgreSQL gets.
+func isPlainWork(text string) bool {
+	return strings.Contains(text, db.NextSeq) || strings.Contains(text, "overtaken()") ||
+		slices.Contains([]string{sqlText("outbox.sqlPlainlyClaimed"), sqlText("runs.sqlPlainlyDue")}, text)
+}
+
 func TestEveryStatementPrepares(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's texts; the subtest has a server of its own")
 	texts := readSource().texts(statement)
@@ -154,10 +160,7 @@ func TestEveryStatementPrepares(t *testing.T) {
 	// The last is for an older schema, and the others are only parts of statements.
 	unfit := append(scrubForms(), sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop"), "SELECT {", "SELECT $2 FROM jsonb_array_elements(")
-	for _, onServerOnly := range []string{sqlText("outbox.sqlClaimByTemplate"), sqlText("outbox.sqlClaimArrival")} {
-		unfit = append(unfit, onServerOnly, runs.WithStepSQL(shop.OrderSQL).Fill(onServerOnly))
-	}
-	texts = slices.DeleteFunc(append(texts, variants()...), func(text string) bool { return slices.Contains(unfit, text) })
+	texts = slices.DeleteFunc(append(texts, variants()...), func(text string) bool { return slices.Contains(unfit, text) || isPlainWork(text) })
 	for _, text := range texts {
 		if db.IsRowStatement(text) {
 			text = db.TextsOf(text).OneRow

@@ -141,7 +141,7 @@ const sqlPlainInsert = `WITH wanted AS MATERIALIZED (SELECT *, ` + db.NextSeq + 
 		?text AS address, ?int AS key_ttl_ms, ?int AS timeout_ms}) AS outbox WHERE ` + isOrdinary + `),
 	added AS (INSERT INTO outbox (idempotency_key, aggregate_id, effect_type, payload, traceparent, status, attempts, created_at, claimed_at, processed_at,
 		seq, claimed_seq, ended_seq, claim_token, lease_holder, lease_ms, wire_key, wire_head, wire_body)
-		SELECT idempotency_key, aggregate_id, effect_type, payload, traceparent, status, (status <> 'pending')::int, $2, CASE WHEN status <> 'pending' THEN $2 END,
+		SELECT idempotency_key, aggregate_id, effect_type, payload, traceparent, status, (status <> 'pending')::int, $2::bigint, CASE WHEN status <> 'pending' THEN $2 END,
 		CASE status WHEN 'done' THEN $2 END, seq, claimed_seq, CASE status WHEN 'done' THEN last_seq ELSE 0 END, token, holder, lease_ms, wire_key, wire_head, wire_body
 		FROM wanted ON CONFLICT DO NOTHING RETURNING id, idempotency_key),
 	begun AS (INSERT INTO attempts (seq, ticket_id, claim_token, kind, target, address, key_ttl_ms, timeout_ms, begun_at, boot, boot_ms, clock_synchronised, number)
