@@ -295,6 +295,7 @@ type optimisticMember struct {
 	*postgres.OptimisticTx
 	used     []string // its keys, and those of Tx.Uses
 	now      moment   // the same for all runs, so that they ask the same
+	isNear   bool     // the server
 	runs     int
 	refusals int
 
@@ -322,7 +323,7 @@ func transactionsOf(all []*optimisticMember) []*postgres.OptimisticTx {
 func (o *optimisticMember) run(c *conn, db *DB) {
 	o.runs++
 	if o.runs == 1 {
-		o.now = db.readClocks()
+		o.now, o.isNear = db.readClocks(), db.server.IsNear()
 	}
 	o.Restart()
 	o.late, o.whenSure, o.asked, o.allowsStale = nil, nil, 0, false
@@ -424,6 +425,15 @@ func (tx *Tx) NeedLock() error {
 		return nil
 	}
 	return tx.fail(errNeedsLock)
+}
+
+// NeedLockIfNear is NeedLock for a function that reads much of what it has written. A near server runs that sooner once under the
+// lock than two or three times in rehearsals.
+func (tx *Tx) NeedLockIfNear() error {
+	if tx.optimistic == nil || !tx.optimistic.isNear {
+		return nil
+	}
+	return tx.NeedLock()
 }
 
 // Uses adds a key to those of UpdateOptimistic. Without it the server refuses the later of two conflicting transactions,

@@ -349,3 +349,6 @@ func (tx *Tx) changeTicket(text string, ticket int64, reason Reason) (bool, erro
 	n, err := tx.sql.Exec(text, reason.after(ticket, seq)...)
 	return n > 0, err
 }
+
+// NeedLockIfNear is [db.Tx.NeedLockIfNear].
+func (tx *Tx) NeedLockIfNear() error { return tx.sql.NeedLockIfNear() }

@@ -93,6 +93,11 @@ func (s *Sender) Recorder(jobs []*job.Job) func(*outbox.Tx) error {
 		if job.AnyOutlived(tx, jobs) {
 			return job.ErrOutlived
 		}
+		if s.target.Shop.ReadsFirst() { // a refund's book is read after each of its writes
+			if err := tx.NeedLockIfNear(); err != nil {
+				return err
+			}
+		}
 		return s.recordIn(tx, jobs)
 	}
 }

@@ -91,13 +91,21 @@ func (b *Batcher[T]) awaitOthers(set *jobSet[T], othersIn time.Duration) {
 	}
 }
 
-// longestClaimWait bounds what a slow request can cost the other tickets of its claim, at each step.
-const longestClaimWait = 10 * time.Millisecond
+// These bound what a slow request can cost the other tickets of its claim, at each step. A claim that must be kept together is
+// awaited for longer, since its parts would each pay for every step from then on.
+const (
+	longestClaimWait = 10 * time.Millisecond
+	longestKeptWait  = 50 * time.Millisecond
+)
 
 // awaitClaims waits until no job of a set's claims is still to come, but no longer than a second set would take. The first job of
 // a claim would otherwise go alone, until every ticket has a transaction of its own.
 func (b *Batcher[T]) awaitClaims(set *jobSet[T]) {
-	timeout := time.After(min(b.took, longestClaimWait))
+	wait := min(b.took, longestClaimWait)
+	if b.keepsClaims {
+		wait = min(2*b.took, longestKeptWait)
+	}
+	timeout := time.After(wait)
 	for !b.hasWholeClaims(set) {
 		select {
 		case <-set.joined:

@@ -59,11 +59,12 @@ func (s *Server) readClock(ctx context.Context) error {
 	s.clock.reading.Lock()
 	defer s.clock.reading.Unlock()
 	for range 3 {
-		before := s.clock.uptime()
+		before, asked := s.clock.uptime(), time.Now()
 		all, err := s.aside.first(ctx, Statement{Text: sqlClock})
 		if err != nil {
 			return err
 		}
+		s.noteRoundTrip(time.Since(asked))
 		r := all[0]
 		if now := r.number(2); now >= r.number(3)-JumpMS && s.clock.follow(r.text(0), r.number(1), now, before) {
 			return nil
@@ -100,3 +101,20 @@ func (c *clock) follow(name string, named, now, before int64) bool {
 	c.offset, c.slack = offset, slack
 	return true
 }
+
+// A server is near if one of the last readings of its clock took less than nearTrip. A busy machine makes the others slower.
+const (
+	nearTrip     = time.Millisecond
+	nearReadings = 30
+)
+
+func (s *Server) noteRoundTrip(took time.Duration) {
+	if took < nearTrip {
+		s.nearFor.Store(nearReadings)
+	} else {
+		s.nearFor.Add(-1)
+	}
+}
+
+// IsNear reports whether a round trip costs less than a statement that is rehearsed.
+func (s *Server) IsNear() bool { return s.nearFor.Load() > 0 }

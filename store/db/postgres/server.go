@@ -47,6 +47,7 @@ type Server struct {
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
+	nearFor               atomic.Int64 // see IsNear
 	workedAt              atomic.Int64 // the uptime at this process's last commit of work, or 0
 	loggedLoss            atomic.Int64 // in commits
 	ownCommit, seenCommit atomic.Int64 // the newest ids in commits that the Writer has made and seen
