@@ -157,7 +157,15 @@ func (r *kitReader) checkProduction() {
 	if response.StatusCode != http.StatusCreated {
 		r.t.Fatalf("an order gets %d %s", response.StatusCode, body)
 	}
-	e2etest.Ask(r.t, "POST", site+"/payments", `{"id":"pay_2","order":1}`, "Content-Type", "application/json")
+	for _, c := range []struct {
+		token string
+		want  int
+	}{{"", http.StatusUnauthorized}, {"guessed", http.StatusUnauthorized}, {strings.TrimSpace(r.enter("echo $GATEWAY_TOKEN")), http.StatusNoContent}} {
+		response, body = e2etest.Ask(r.t, "POST", site+"/payments", `{"id":"pay_2","order":1}`, "Content-Type", "application/json", "Gateway-Token", c.token)
+		if response.StatusCode != c.want {
+			r.t.Errorf("a payment with the token %q gets %d %s", c.token, response.StatusCode, body)
+		}
+	}
 	response, body = e2etest.Ask(r.t, "POST", site+"/orders", `{"sku":"plate"}`, "Content-Type", "application/json")
 	if response.StatusCode != http.StatusConflict {
 		r.t.Errorf("an order without stock gets %d %s", response.StatusCode, body)
