@@ -57,6 +57,7 @@ func TestCommitsOfASend(t *testing.T) {
 				relaytest.Put(t, db, tickets)
 				remote := relaytest.Remote(g)
 				remote.PlainRequests = c.plain
+				remote.Template = &outbox.Request{} // without which PostgreSQL begins no send with its claim
 				before := db.Commits()
 				startLoop(t, remoteRunner(t, db, remote))
 				time.Sleep(time.Second)
@@ -197,8 +198,10 @@ func TestTimeoutCountsFromTheAttempt(t *testing.T) {
 		})
 		relaytest.Put(t, db, 1)
 		const stall = 15 * time.Second
-		runOnce(t, remoteRunner(t, db, relaytest.Remote(g), stallAfterClaim(stall)))
-		if got, want := time.Duration(left.Load()), relaytest.Remote(g).Timeout-stall; got != want {
+		remote := relaytest.Remote(g)
+		remote.Template = &outbox.Request{}
+		runOnce(t, remoteRunner(t, db, remote, stallAfterClaim(stall)))
+		if got, want := time.Duration(left.Load()), remote.Timeout-stall; got != want {
 			t.Errorf("the request had %v, want %v", got, want)
 		}
 	})

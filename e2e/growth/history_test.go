@@ -86,7 +86,7 @@ func (h *history) growTo(copies int) {
 	before := h.counters()
 	end := before.after(copies-h.copies+1, h.first) // with room for numbers that the server takes meanwhile
 	if db.IsURL(h.db) {
-		h.exec(fmt.Sprintf(`SELECT FROM writer FOR UPDATE; INSERT INTO commits (id, seq) SELECT max(id) + 1, %d FROM commits;
+		h.exec(fmt.Sprintf(`SELECT FROM writer WHERE comanda_write_lock() FOR UPDATE; INSERT INTO commits (id, seq) SELECT max(id) + 1, %d FROM commits;
 			SELECT setval(pg_get_serial_sequence('outbox', 'id'), %d), setval(pg_get_serial_sequence('deliveries', 'id'), %d)`, end.seq, end.ticket, end.delivery))
 	} else {
 		h.exec(`PRAGMA synchronous = OFF`)

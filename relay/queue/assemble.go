@@ -35,6 +35,7 @@ func (q *Queue) configure(c *node.Config) {
 	if q.config.AppDB != nil {
 		c.AppDB.Pool = q.config.AppDB
 		c.AppDB.InApplication = true
+		r.addWorkers()
 	}
 	observe := c.Relay.Observe.RunEnded
 	c.Relay.Observe.RunEnded = func(end runs.RunEnding) {

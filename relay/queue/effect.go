@@ -172,8 +172,8 @@ func (e *Effect[P]) register(r *registry) string {
 	case e.inTx != nil:
 		options := txOptions{level: level, timeout: described.Settings.Timeout}
 		if r.config.AppDB != nil && e.options.Concurrency == 0 {
-			described.Settings.Concurrency = max(described.Settings.Concurrency, connectionsFor(r.config.AppDB))
-			options.turns = newTurns(described.Settings.Concurrency)
+			options.turns = newTurns(max(described.Settings.Concurrency, connectionsFor(r.config.AppDB)))
+			r.transactions.shared[e.name] = options.turns
 		}
 		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), options)
 		described.Func = orInTransition(e.inTx, r.rowCheck.watch(e.name, call))

@@ -165,12 +165,13 @@ func TestPlainWorkWritesTheSameRows(t *testing.T) {
 	}
 }
 
-// Polls and heartbeats come when they like, so the best of some tries counts.
+// Polls and heartbeats have other sessions. The first checkouts prepare statements, so the best of some tries counts.
 func TestStatementsOfPlainWork(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := pgtest.URL(t) + "&sslmode=disable"
 	own, theirs := pgtest.Proxy(t, url), pgtest.Proxy(t, url)
+	own.CountOnly("SET comanda.plain = on")
 	application := must(sql.Open("pgx", theirs.URL()))
 	defer application.Close()
 	inTx := func(name string) queue.Task {
@@ -187,7 +188,7 @@ func TestStatementsOfPlainWork(t *testing.T) {
 	var got, gotTheirs pglab.Count
 	runs := 0
 	seen := func() string { return fmt.Sprintf("comanda's %+v, and the application's %+v", got, gotTheirs) }
-	testrun.Wait{Seen: seen}.Await(t, "a checkout without a poll", func() bool {
+	testrun.Wait{Seen: seen}.Await(t, "a checkout that prepares nothing", func() bool {
 		runs++
 		run := checkout.Run(q, fmt.Sprint(runs))
 		gotTheirs = theirs.CountOf(func() {

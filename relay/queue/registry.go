@@ -35,7 +35,7 @@ type registry struct {
 func newRegistry(c Config, network *effects.Network) *registry {
 	r := &registry{config: c, network: network, tasks: map[string]Task{}, assembled: node.NewTasks()}
 	r.signals = map[string]map[string]AnySignal{}
-	r.transactions = &transactions{}
+	r.transactions = &transactions{shared: map[string]*turns{}}
 	r.rowCheck = &rowCheck{}
 	r.checkSettings()
 	for i, task := range c.Tasks {

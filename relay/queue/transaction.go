@@ -66,7 +66,8 @@ type transactions struct {
 	ownFile  ownFile
 	// Another SQLite file has one turn, since its busy handler would have the others sleep for up to 100 ms at a time. On PostgreSQL
 	// an effect with a Concurrency of its own needs none. It is nil for comanda's own file.
-	turns *turns
+	turns  *turns
+	shared map[string]*turns // of the effects without a Concurrency of their own
 }
 
 // All statements serve SQLite and PostgreSQL. Their parameters first appear in their order, as mattn/go-sqlite3 needs it.
@@ -163,6 +164,9 @@ func (t *transactions) wrap(do txFunc, o txOptions) node.Func {
 	t.isUsed = true
 	return func(ctx context.Context, ticket enqueue.Ticket, attempt int) (any, error) {
 		giveUp := time.Now().Add(longestWait(o.timeout))
+		if t.isSQLite { // its few workers wait for its one writer
+			giveUp = time.Now().Add(o.timeout)
+		}
 		for _, turns := range []*turns{o.turns, t.turnsOf(o)} {
 			endTurn, hasTurn := turns.take(ctx, giveUp)
 			if !hasTurn { // it is the fault of other tickets

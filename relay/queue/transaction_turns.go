@@ -5,6 +5,8 @@ import (
 	"database/sql"
 	"sync/atomic"
 	"time"
+
+	"comanda/store/appdb"
 )
 
 // The transactional effects of a process share the application's pool with the application itself. This file bounds their part.
@@ -25,6 +27,25 @@ func connectionsFor(pool *sql.DB) int {
 		return max(1, min(mostConnections, bound/2))
 	}
 	return mostConnections
+}
+
+// addWorkers gives each effect that shares the connections a worker for each of them, unless Config.AppDB is a file, which has
+// one writer. If that can't be reached, transactions.open says so.
+func (r *registry) addWorkers() {
+	shared := r.transactions.shared
+	if len(shared) == 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	if isSQLite, _ := appdb.IsSQLite(ctx, r.config.AppDB); isSQLite {
+		return
+	}
+	for i, remote := range r.assembled.Remotes {
+		if turns := shared[remote.Name]; turns != nil {
+			r.assembled.Remotes[i].Concurrency = cap(turns.taken)
+		}
+	}
 }
 
 // turns bounds the open transactions. A nil one bounds nothing.

@@ -5,9 +5,12 @@ import (
 	"database/sql"
 	"fmt"
 	"net/url"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
 
+	"comanda/effects"
+	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
@@ -86,4 +89,17 @@ func TestTooManyClientsUsesNoRetryBudget(t *testing.T) {
 		t.Errorf("%d calls have met too many clients", refused)
 	}
 	noError(t, q.Close())
+}
+
+// A file has one writer, so further workers would only wait.
+func TestTransactionsInAFileKeepTheirFewWorkers(t *testing.T) {
+	t.Parallel()
+	application := must(sql.Open("sqlite", filepath.Join(t.TempDir(), "app.db")))
+	defer application.Close()
+	work := queue.NewTxEffect("work", func(context.Context, *sql.Tx, queue.Ticket[struct{}]) (struct{}, error) { return struct{}{}, nil }, nil)
+	embedded := must(queue.Embed(queue.Config{AppDB: application, Tasks: []queue.Task{work}}, &effects.Network{}, nil))
+	embedded.Configure(&node.Config{})
+	if workers := embedded.Tasks.Remotes[0].Concurrency; workers != 4 {
+		t.Errorf("it has %d workers", workers)
+	}
 }

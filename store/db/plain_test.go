@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -262,6 +264,7 @@ func TestFailoverThatLosesAPlainCommit(t *testing.T) {
 	}
 	author, kept, gone, witness := start("own"), start("kept"), start("seen"), start("seen")
 	updatePlain(t, kept.DB, plainNote)
+	updatePlain(t, author.DB, plainNote)
 	askServer(t, primary.URL(), `ALTER FUNCTION seen.admit_tickets RENAME TO folds_nothing`)
 	if err := primary.Await(t.Context(), `SELECT flush_lsn >= pg_current_wal_flush_lsn() FROM pg_stat_replication`); err != nil {
 		t.Fatal(err)
@@ -291,6 +294,13 @@ func TestFailoverThatLosesAPlainCommit(t *testing.T) {
 		})
 		if lost := c.server.Damage().LostCommits; lost != c.lost || isWhole != c.isWhole || (!isWhole && c.doubts.Load() == 0) {
 			t.Errorf("%s counts %d lost commits, misses none: %t, and has doubted %d times", name, lost, isWhole, c.doubts.Load())
+		}
+	}
+	// A claim whose response was lost is not handed out after a loss, even if it has itself survived.
+	for schema, p := range map[string]*process{"own": author, "kept": kept} {
+		token, _ := strconv.ParseInt(askServer(t, heir.URL(), `SELECT token FROM `+schema+`.comanda_plain_commits`), 10, 64)
+		if _, err := p.findPlain(token, nil, io.EOF); (err == nil) != (p == kept) || errors.Is(err, ErrNotPlain) {
+			t.Errorf("the commit in %s that has survived is found with %v", schema, err)
 		}
 	}
 }

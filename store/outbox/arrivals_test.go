@@ -225,7 +225,7 @@ func TestChangedTicketLowersTheFloor(t *testing.T) {
 func TestTicketPutOffDuringAClaimStays(t *testing.T) {
 	db, url := openOnServer(t)
 	add(t, db, newTicket("a/mail/1"))
-	app := application(t, url, `SELECT FROM writer FOR UPDATE; UPDATE outbox SET not_before = 4102444800000`)
+	app := application(t, url, `SELECT FROM writer WHERE comanda_write_lock() FOR UPDATE; UPDATE outbox SET not_before = 4102444800000`)
 	committed := make(chan error)
 	go func() {
 		var err error

@@ -13,7 +13,7 @@ import (
 	"comanda/store/outbox/outboxtest"
 )
 
-// Six tickets are due, and a claim has one worker and room for three more. On PostgreSQL the last way goes by the template.
+// Six tickets are due, and a claim has one worker and room for three more. On PostgreSQL the last way is plain work.
 func TestPrefetchTakesOnlyWhatMayWait(t *testing.T) {
 	const address = "https://service.example"
 	ways := map[string]func(*testing.T, *outbox.DB, outbox.ClaimRequest) (outbox.Claim, error){
@@ -22,6 +22,11 @@ func TestPrefetchTakesOnlyWhatMayWait(t *testing.T) {
 		},
 		"a joined claim": func(t *testing.T, db *outbox.DB, r outbox.ClaimRequest) (outbox.Claim, error) {
 			r.Template = &outbox.Begin{Kind: "send", Target: "hook", Address: address, Timeout: 1000}
+			if pgtest.On() {
+				_, err := db.Claim(t.Context(), outbox.ClaimRequest{Limit: 1, Holder: "test", Lease: time.Minute, Scope: outbox.RealTarget("other", address)})
+				outboxtest.NoError(t, err) // it has stored the clock
+				return db.ClaimPlainly(r)
+			}
 			return db.ClaimWith(t.Context(), r, nil, func(*outbox.Tx, outbox.Claim) error { return nil })
 		},
 	}

@@ -30,7 +30,7 @@ func (h RunHooks) withDefaults() RunHooks {
 }
 
 // Hooks hear what happens to tickets. Each runs in the transaction of its cause, may write in it, and undoes it with an
-// error. Plain work calls none, since its tickets are of own effects and of no order.
+// error. Plain work calls only BeforeDone, since its tickets are of own effects and of no order.
 type Hooks interface {
 	// BeforeInsert comes before tickets are added to orders that may have others.
 	BeforeInsert(tickets []NewTicket) error

@@ -19,7 +19,9 @@ const sqlPlainBegin = `WITH frozen AS (UPDATE outbox SET (wire_key, wire_head, w
 		SELECT ` + db.NextSeq + `, id, claim_token, 'send', $3, $4, $5, $6, $2, $7, $8, $9, attempts FROM frozen RETURNING 1)
 	SELECT overtaken() FROM begun HAVING count(*) <> $1`
 
-const sqlAttemptsOf = `SELECT ticket_id, id FROM attempts WHERE ticket_id IN (SELECT value FROM json_each($1)) AND kind = 'send' AND ended_at IS NULL`
+// After a lost response it is read again, when another relay may have begun the same tickets.
+const sqlAttemptsOf = `SELECT ticket_id, id FROM attempts WHERE ticket_id IN (SELECT value FROM json_each($1))
+	AND claim_token IN (SELECT value FROM json_each($2, '$'))`
 
 // BeginAttempts writes the attempts of the first sends of one target's claimed tickets. begun is told of each with the commit.
 func (p *Plain) BeginAttempts(all []Begin, begun func(ticket int64, attempt Begun, past Past)) error {
@@ -30,18 +32,20 @@ func (p *Plain) BeginAttempts(all []Begin, begun func(ticket int64, attempt Begu
 	}
 	var rows []db.Row
 	var tickets []int64
+	var tokens []string
 	requests := map[int64]Request{}
 	for _, b := range all {
 		b.Request.For = b.Address
 		rows = append(rows, db.Row{b.Request.Key, storedHead(b.Request, b.Target, b.URL), b.Request.Body, b.Token, b.Ticket})
-		tickets, requests[b.Ticket] = append(tickets, b.Ticket), b.Request
+		tickets, tokens = append(tickets, b.Ticket), append(tokens, b.Token)
+		requests[b.Ticket] = b.Request
 	}
 	boot, bootMS := p.boot()
 	err = p.sql.DoRows(p.db.plainBegin, rows, len(all), p.now, first.Target, first.Address, first.KeyTTL, first.Timeout, boot, bootMS, Synchronised(p.Tx))
 	if err != nil {
 		return err
 	}
-	return p.sql.Later(sqlAttemptsOf, []any{db.IDList(tickets)}, func(scan func(...any) error) error {
+	return p.sql.Later(sqlAttemptsOf, []any{db.IDList(tickets), db.TextList(tokens)}, func(scan func(...any) error) error {
 		var ticket, attempt int64
 		err := scan(&ticket, &attempt)
 		begun(ticket, Begun{ID: attempt, Request: requests[ticket]}, Past{Proven: target.isProvenAt(first.Address), Delivery: target.Delivery})

@@ -62,7 +62,7 @@ const (
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
 	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + ` OR (SELECT ` + runMayHoldStep + `
-		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
+		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN $2 ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )
 

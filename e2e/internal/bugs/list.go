@@ -232,7 +232,7 @@ const splitDecision = `OLD
 	if BUG {
 		if tx.conn.session != nil {
 			_, _ = tx.Exec("COMMIT AND CHAIN") // its error ends the next statement too
-			_, err := tx.Exec("SELECT 1 FROM writer FOR UPDATE")
+			_, err := tx.Exec("SELECT 1 FROM writer WHERE comanda_write_lock() FOR UPDATE")
 			return err
 		}
 		if err := tx.writeSeq(); err != nil {

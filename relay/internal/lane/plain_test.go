@@ -1,7 +1,10 @@
 package lane
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -134,6 +137,54 @@ func TestPlainClaimAsksAStepsRun(t *testing.T) {
 				t.Errorf("its claim has begun the step: %t", j.HasAttempt())
 			}
 		})
+	}
+}
+
+// claimedStep returns the job of a step that its claim has not begun, since its run has a deadline.
+func (s plain) claimedStep() *job.Job {
+	relaytest.Put(s.T, s.DB, 1)
+	s.Ask(`UPDATE outbox SET idempotency_key = 'comanda.step:run:mail:0';
+		INSERT INTO runs (id, workflow, digest, started_at) VALUES (1, 'flow', '', 1);
+		INSERT INTO run_steps (run_id, step, undo, item, ticket_id) VALUES (1, 'mail', 0, 0, 1);
+		INSERT INTO run_timers VALUES (1, '', now_ms() + 3600000, 3600000)`)
+	return s.claim(s.newLane(), 1).jobs[0]
+}
+
+func (s plain) begin(j *job.Job) (attempt int64, err error) {
+	first := outbox.Begin{Ticket: j.Ticket.ID, Token: j.Claim.Token, Target: s.Remote.Name, Address: s.Remote.Address}
+	first.Request = outbox.Request{Key: "the key of the send", Body: []byte("{}")}
+	err = s.DB.UpdatePlain(first.Target, func(p *outbox.Plain) error {
+		return p.BeginAttempts([]outbox.Begin{first}, func(_ int64, begun outbox.Begun, _ outbox.Past) { attempt = begun.ID })
+	})
+	return attempt, err
+}
+
+func TestStepIsNotBegunPlainlyAfterItsDeadline(t *testing.T) {
+	s := newPlain(t)
+	j := s.claimedStep()
+	s.Ask(`UPDATE outbox SET claimed_at = claimed_at - 2000; UPDATE run_timers SET due_at = now_ms() - 1000`)
+	if attempt, err := s.begin(j); attempt != 0 || !errors.Is(err, db.ErrNotPlain) {
+		t.Errorf("attempt %d: %v", attempt, err)
+	}
+}
+
+// While the response to its commit is lost, another relay takes the ticket over.
+func TestPlainBeginFindsOnlyItsOwnAttempt(t *testing.T) {
+	s := newPlain(t)
+	j := s.claimedStep()
+	var wasCut atomic.Bool
+	s.Proxy.CutWhen(func(toServer bool, data []byte) bool {
+		if toServer || !bytes.Contains(data, []byte("INSERT 0 1")) || s.Ask(`SELECT count(*) FROM attempts`) != "1" {
+			return false
+		}
+		s.Ask(`INSERT INTO attempts (seq, ticket_id, claim_token, kind, target, address, key_ttl_ms, timeout_ms, begun_at, boot, boot_ms, clock_synchronised, number)
+			SELECT next_seq(), ticket_id, 'another', kind, target, address, key_ttl_ms, timeout_ms, begun_at, boot, boot_ms, clock_synchronised, 2 FROM attempts`)
+		wasCut.Store(true)
+		return true
+	})
+	attempt, err := s.begin(j)
+	if own := s.Ask(`SELECT min(id) FROM attempts`); err != nil || !wasCut.Load() || fmt.Sprint(attempt) != own {
+		t.Errorf("cut: %t; it has attempt %d, and its own is %s: %v", wasCut.Load(), attempt, own, err)
 	}
 }
 

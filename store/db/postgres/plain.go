@@ -214,6 +214,9 @@ func (w *Writer) FindPlain(ctx context.Context, token int64, reads []Statement) 
 	if all[1].Len() == 0 {
 		return false, nil, nil
 	}
+	if w.Unsettled() || w.server.Damage().LostCommits > 0 { // its rows would have tickets sent
+		return false, nil, failure{errors.New("the database has failed over since the commit, and may have lost later ones"), Unknown}
+	}
 	state := &w.server.plain
 	state.mu.Lock()
 	defer state.mu.Unlock()

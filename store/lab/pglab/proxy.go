@@ -29,6 +29,7 @@ type Proxy struct {
 	swallow bool // in place of the cut
 	flights int
 	counted Count
+	only    []byte // see CountOnly
 }
 
 // Count is what the calls of a process have sent.
@@ -39,6 +40,7 @@ type link struct {
 	dead  bool // see SwallowWhen
 	asked bool // the last bytes were the client's
 	aside bool // see CountOf
+	isOwn bool // see CountOnly
 }
 
 // NewProxy listens on a free port of the loopback, for the server of a URL.
@@ -94,6 +96,13 @@ func (p *Proxy) CountOf(call func()) Count {
 	return p.counted
 }
 
+// CountOnly limits CountOf to the connections on which the client sends a text from now on.
+func (p *Proxy) CountOnly(text string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.only = []byte(text)
+}
+
 // count notes a client's bytes for CountOf.
 func (p *Proxy) count(data []byte, l *link) {
 	const (
@@ -104,7 +113,8 @@ func (p *Proxy) count(data []byte, l *link) {
 	if bytes.Contains(data, []byte(announcement)) {
 		l.aside = true
 	}
-	if l.aside || string(data) == rollback {
+	l.isOwn = l.isOwn || bytes.Contains(data, p.only)
+	if l.aside || !l.isOwn || string(data) == rollback {
 		return
 	}
 	if !l.asked {
