@@ -261,8 +261,8 @@ func TestRefundByHandOvertakesASet(t *testing.T) {
 		s.passInFullSets()
 		s.want(2, outbox.StatusReview, "re_9", 2)
 		s.wantRefunds(2, 2, 1)
-		if now := s.db.OptimisticCounts(); now.Refused == before.Refused || now.Locked != before.Locked {
-			t.Errorf("the optimistic transactions went from %+v to %+v; want a refusal, and none under the lock", before, now)
+		if now := s.db.OptimisticCounts(); now.Refused == before.Refused || now.Locked != before.Locked+1 {
+			t.Errorf("the optimistic transactions went from %+v to %+v; want a refusal, and only the settlement under the lock", before, now)
 		}
 	})
 }
@@ -286,7 +286,7 @@ func TestCostOfRefundsInASet(t *testing.T) {
 		if each < 1 || each > mostStatements {
 			t.Errorf("a refund costs %.1f statements, want at most %d", each, mostStatements)
 		}
-		if now := s.db.OptimisticCounts().Locked; now != locked {
+		if now := s.db.OptimisticCounts().Locked; now != locked+1 { // the settlement, since a round trip takes no time in the bubble
 			t.Errorf("%d transactions ran under the lock", now-locked)
 		}
 	})

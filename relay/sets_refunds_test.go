@@ -41,7 +41,9 @@ func TestEachRefundOfASetHearsItsNews(t *testing.T) {
 func TestManyRefundsAreRecordedOptimistically(t *testing.T) {
 	pgtest.Long(t)
 	const refunds = 80
-	s := &till{T: t, db: relaytest.OpenOnServer(t, pgtest.URL(t)), g: &listingGateway{Gateway: relaytest.NewGateway(), can: true}}
+	line := pgtest.Proxy(t, pgtest.URL(t))
+	line.Delay(time.Millisecond) // a nearer server settles refunds under the lock
+	s := &till{T: t, db: relaytest.OpenOnServer(t, line.URL()), g: &listingGateway{Gateway: relaytest.NewGateway(), can: true}}
 	relaytest.MarkReal(t, s.db, outbox.LedgerRefund)
 	s.remote = relaytest.Remote(s.g.Gateway)
 	s.remote.Name, s.remote.Client, s.remote.Concurrency = outbox.LedgerRefund, s.g, 256

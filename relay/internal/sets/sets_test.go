@@ -96,7 +96,7 @@ func TestSetWaitsOnlyForItsClaims(t *testing.T) {
 	}{
 		"a lone refund":      {1, time.Millisecond, 0},
 		"the other is quick": {2, time.Millisecond, time.Millisecond},
-		"the other hangs":    {2, time.Minute, longestClaimWait},
+		"the other hangs":    {2, time.Minute, longestKeptWait},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
