@@ -3,11 +3,14 @@
 package growth
 
 import (
+	"database/sql"
 	"maps"
 	"reflect"
 	"strings"
 	"sync"
 	"unsafe"
+
+	"comanda/store/db"
 
 	"modernc.org/libc"
 	"modernc.org/sqlite"
@@ -74,14 +77,18 @@ func fileMeter(work func()) map[string]cost {
 
 // traceFiles has each later connection call statementEnded.
 var traceFiles = sync.OnceFunc(func() {
-	sqlite.RegisterConnectionHook(func(conn sqlite.ExecQuerierContext, _ string) error {
+	trace := func(conn sqlite.ExecQuerierContext, _ string) error {
 		handle := uintptr(reflect.ValueOf(conn).Elem().FieldByName("db").Uint())
 		tls := libc.NewTLS()
 		defer tls.Close()
 		callback := statementEnded // the translated C takes the word of a func value for a function pointer
 		sqlitelib.Xsqlite3_trace_v2(tls, handle, sqlitelib.SQLITE_TRACE_PROFILE, *(*uintptr)(unsafe.Pointer(&callback)), handle)
 		return nil
-	})
+	}
+	sqlite.RegisterConnectionHook(trace)
+	pool, _ := sql.Open(db.DriverName, "") // it only fails for an unknown driver
+	defer pool.Close()
+	pool.Driver().(*sqlite.Driver).RegisterConnectionHook(trace)
 })
 
 // statementEnded charges a statement with the pages that its connection has asked its cache for since the one before.

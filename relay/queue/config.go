@@ -30,7 +30,8 @@ type Config struct {
 	// required field, as after a misspelt member. With or without Strict, no function is called with such a payload.
 	Strict bool
 
-	// AppDB is the program's own database, with any driver for SQLite or PostgreSQL. The queue does not close it. The functions
+	// AppDB is the program's own database, on SQLite or PostgreSQL. Any driver will do but a second one called "sqlite", such as
+	// github.com/glebarez/sqlite. The queue does not close it. The functions
 	// of [NewTxEffect] get their transactions on it, and by default on [Queue.SQLite].
 	//
 	// If it and Database are two SQLite files, tickets, runs and signals are added in its transactions too. They go into its table

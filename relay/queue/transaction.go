@@ -255,7 +255,11 @@ func (t *transactions) runOnce(
 			return err
 		}
 		outcome.digest = digest
-		_, err = tx.ExecContext(ctx, sqlStoreOutcome, outcome.result, outcome.rejection, ticket.Key)
+		store := sqlStoreOutcome
+		if !t.isSQLite {
+			store += andRestoreIdentity
+		}
+		_, err = tx.ExecContext(ctx, store, outcome.result, outcome.rejection, ticket.Key)
 		if err != nil {
 			return rolledBack(fmt.Errorf("store the outcome: %w", err))
 		}
@@ -379,6 +383,9 @@ func (t *transactions) callBehindSavepoint(
 		return o, rolledBack(fmt.Errorf("set a savepoint: %w", err))
 	}
 	end := `RELEASE SAVEPOINT comanda_step`
+	if !t.isSQLite {
+		end += `; ` + sqlSwapIdentity
+	}
 	result, failure := do(tx)
 	if failure != nil {
 		end = `ROLLBACK TO SAVEPOINT comanda_step`

@@ -22,7 +22,19 @@ const (
 const sqlSetLocal = `SELECT
 	set_config('synchronous_commit', CASE current_setting('synchronous_commit') WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true),
 	CASE current_setting('idle_in_transaction_session_timeout')
-	WHEN '0' THEN set_config('idle_in_transaction_session_timeout', $5, true) END`
+	WHEN '0' THEN set_config('idle_in_transaction_session_timeout', $5, true) END, ` + keepIdentity
+
+// A function may choose its tenant by SET LOCAL ROLE or SET LOCAL search_path. comanda stores the outcome with the values from before,
+// and then puts the function's back, for its deferred triggers. The two that are not in force wait in variables.
+const (
+	keepIdentity = `set_config('comanda.role', current_setting('role'), true), set_config('comanda.search_path', current_setting('search_path'), true)`
+	keptRole     = `coalesce(nullif(current_setting('comanda.role'), ''), current_setting('role'))` // a RESET ALL empties it
+	keptPath     = `coalesce(nullif(current_setting('comanda.search_path'), ''), current_setting('search_path'))`
+
+	sqlSwapIdentity = `SELECT set_config('role', kept_role, true), set_config('search_path', kept_path, true)
+	FROM (SELECT ` + keptRole + ` AS kept_role, ` + keptPath + ` AS kept_path, ` + keepIdentity + ` OFFSET 0) AS kept`
+	andRestoreIdentity = ` RETURNING set_config('role', ` + keptRole + `, true), set_config('search_path', ` + keptPath + `, true)`
+)
 
 // begin returns a transaction whose commit is durable, once it has locked its key. It is rolled back by end or with ctx, unless it
 // has been committed. On SQLite it is serializable at any level.

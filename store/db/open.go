@@ -26,9 +26,6 @@ import (
 	"comanda/store/wake"
 )
 
-// DriverName is database/sql's name for SQLite.
-const DriverName = "sqlite"
-
 // DB is one open comanda file. It is safe for concurrent use.
 type DB struct {
 	path    string // absolute, symbolic links resolved
@@ -180,7 +177,11 @@ func (db *DB) connect(ctx context.Context) error {
 		return fmt.Errorf("set the busy timeout: %w", err)
 	}
 	for range db.opt.Readers {
-		r, err := db.openConn(ctx, readerDSN(db.path, db.opt.BusyTimeout)+db.opt.otherVFS())
+		pool, err := sql.Open(DriverName, readerDSN(db.path, db.opt.BusyTimeout)+db.opt.otherVFS())
+		if err != nil {
+			return err
+		}
+		r, err := db.takeConn(ctx, pool)
 		if err != nil {
 			return db.openError(err)
 		}
@@ -206,13 +207,18 @@ func (db *DB) openError(err error) error {
 	return Refuse("%s can't be opened: %v: check that the file and its directory can be written", db.path, err)
 }
 
-// openConn opens one connection. SQLite does not wait when two processes switch a new file to WAL at once, so ErrBusy
-// is retried for twice the busy timeout.
+// openConn opens the writer's connection, on which the functions of Part.Call run too.
 func (db *DB) openConn(ctx context.Context, dsn string) (*conn, error) {
-	pool, err := sql.Open(DriverName, dsn)
+	connector, err := newSharedConnector(dsn)
 	if err != nil {
 		return nil, err
 	}
+	return db.takeConn(ctx, sql.OpenDB(connector))
+}
+
+// takeConn takes a pool's one connection. SQLite does not wait when two processes switch a new file to WAL at once, so ErrBusy
+// is retried for twice the busy timeout.
+func (db *DB) takeConn(ctx context.Context, pool *sql.DB) (*conn, error) {
 	pool.SetMaxOpenConns(1)
 	pool.SetMaxIdleConns(1)
 	db.pools = append(db.pools, pool)

@@ -33,7 +33,7 @@ func OpenPool(dsn string, log *slog.Logger) (*Pool, error) {
 	if err != nil {
 		return nil, err
 	}
-	connector, err := sqlite.NewConnector(dsn)
+	connector, err := newSharedConnector(dsn)
 	if err != nil {
 		return nil, err
 	}
