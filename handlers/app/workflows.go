@@ -65,6 +65,7 @@ func (e Env) deployed(c settings.RemoteConfig) diff.Options {
 	configured := relayconfig.Effects{}
 	for _, t := range c.Targets {
 		configured[t.Name] = ownEffectOf(t)
+		opt.Tasks = append(opt.Tasks, t.Name)
 	}
 	checkInGo := opt.CheckPayload
 	opt.CheckPayload = func(effect, payload string) error {

@@ -32,32 +32,27 @@ type Order struct {
 	Cents    int    `json:"cents"`
 }
 
-// change runs an UPDATE, and rejects the step if that matches no row.
-func change(ctx context.Context, tx *sql.Tx, update string, args ...any) (struct{}, error) {
-	err := tx.QueryRowContext(ctx, update+" RETURNING 1", args...).Scan(new(int))
+// change runs an UPDATE that returns a number, and rejects the step if that matches no row.
+func change(ctx context.Context, tx *sql.Tx, update string, args ...any) (n int, err error) {
+	err = tx.QueryRowContext(ctx, update, args...).Scan(&n)
 	if errors.Is(err, sql.ErrNoRows) {
-		return struct{}{}, queue.ErrPermanent
+		return 0, queue.ErrPermanent
 	}
-	return struct{}{}, err
+	return n, err
 }
 
-var charge = queue.NewTxEffect("wallet.charge", func(ctx context.Context, tx *sql.Tx, t queue.Ticket[Order]) (struct{}, error) {
-	const update = `UPDATE my_wallets SET cents = cents - $1 WHERE customer = $2 AND cents >= $1`
-	return change(ctx, tx, update, t.Payload.Cents, t.Payload.Customer)
-}, nil)
-
-var refund = queue.NewTxEffect("wallet.refund", func(ctx context.Context, tx *sql.Tx, t queue.Ticket[Order]) (struct{}, error) {
-	return change(ctx, tx, `UPDATE my_wallets SET cents = cents + $1 WHERE customer = $2`, t.Payload.Cents, t.Payload.Customer)
-}, nil)
-
-var take = queue.NewTxEffect("stock.take", func(ctx context.Context, tx *sql.Tx, t queue.Ticket[Order]) (struct{}, error) {
-	return change(ctx, tx, `UPDATE my_stock SET units = units - 1 WHERE sku = $1 AND units > 0`, t.Payload.SKU)
-}, nil)
-
-var checkout = &queue.Workflow[Order, struct{}]{Name: "checkout", Steps: []queue.Step{
-	{Name: "charge", Do: charge, Undo: refund, UndoPayload: ".input"},
-	{Name: "take", After: []string{"charge"}, Do: take, Pivot: true},
-}}
+var checkout = queue.Define("checkout", func(f queue.Flow[Order]) queue.Handle[int] {
+	queue.DoTx(f, "charge", func(c queue.Call[Order], tx *sql.Tx) (charged int, err error) {
+		const update = `UPDATE my_wallets SET cents = cents - $1 WHERE customer = $2 AND cents >= $1 RETURNING $1`
+		return change(c, tx, update, c.Input.Cents, c.Input.Customer)
+	}).UndoTx(func(c queue.Call[Order], tx *sql.Tx, charged int) error {
+		_, err := change(c, tx, `UPDATE my_wallets SET cents = cents + $1 WHERE customer = $2 RETURNING cents`, charged, c.Input.Customer)
+		return err
+	})
+	return queue.DoTx(f, "take", func(c queue.Call[Order], tx *sql.Tx) (left int, err error) {
+		return change(c, tx, `UPDATE my_stock SET units = units - 1 WHERE sku = $1 AND units > 0 RETURNING units`, c.Input.SKU)
+	}).Pivot()
+})
 
 func TestCheckout(t *testing.T) {
 	testrun.Slow(t, "a crash at every point")

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"comanda/effects"
 	"comanda/store"
@@ -12,13 +14,14 @@ import (
 	"comanda/store/diff"
 )
 
-// DiffReport says what a deploy would change. Its method IsSafe is false if an expression fails or a run does not fit, and String gives
-// the text of `comanda diff`. As JSON it is that command's with --json.
+// DiffReport says what a deploy would change. Its method IsSafe is false if an expression fails, a run does not fit or a run would wait,
+// and String gives the text of `comanda diff`. As JSON it is that command's with --json.
 type DiffReport = diff.Report
 
 // Diff compares the workflows of c with those that its database has, as `comanda diff` does for a file of settings. For each changed
 // workflow it counts the unfinished runs that a refresh would take, and replays the newest runs under both definitions. runs is how
-// many, and 0 means 100.
+// many, and 0 means 100. For a workflow of [Define] it also finds the unfinished runs that lack what a function now reads. It can't
+// compare the code of functions.
 //
 // Call it before [Open], which records the workflows. It only reads, and calls no function of an effect. It returns [ErrConfig], or
 // the reason why the database can't be read.
@@ -47,5 +50,5 @@ func (r *registry) deployed() diff.Options {
 	checkPayload := func(effect, payload string) error {
 		return cmp.Or(r.assembled.Effects.Check(effect, payload), r.checkRequired(effect, payload))
 	}
-	return diff.Options{Workflows: r.assembled.Workflows, CheckPayload: checkPayload}
+	return diff.Options{Workflows: r.assembled.Workflows, CheckPayload: checkPayload, Tasks: slices.Collect(maps.Keys(r.tasks)), Functions: r.functions}
 }

@@ -41,10 +41,21 @@
 //
 // # Workflows
 //
-// A [Workflow] is a graph of steps. A [Step] carries out an effect, waits for a [Signal], or starts another workflow. If a
-// step is rejected, the steps that are done are compensated by their undos, in reverse order.
+// A [Workflow] is a graph of steps. If a step is rejected, the steps that are done are compensated by their undos, in reverse
+// order. [Define] builds one from functions. Each step returns a [Handle], through which later steps read its result.
 //
 //	approved := queue.Signal[Approval]("approved")
+//	checkout := queue.Define("checkout", func(f queue.Flow[Order]) queue.Handle[Parcel] {
+//		charge := queue.DoTx(f, "charge", chargeWallet).UndoTx(refundWallet)
+//		approval := queue.Wait(f, approved, 24*time.Hour)
+//		return queue.Do(f, "ship", func(c queue.Call[Order]) (Parcel, error) {
+//			return carrier.Ship(c, c.Key, charge.Of(c).ID, approval.Of(c).By)
+//		}, charge, approval).Pivot()
+//	})
+//
+// You may also list its steps yourself. A [Step] carries out an effect, waits for a [Signal], or starts another workflow, and jq
+// builds its payload.
+//
 //	checkout := &queue.Workflow[Order, Parcel]{
 //		Name: "checkout",
 //		Steps: []queue.Step{

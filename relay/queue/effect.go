@@ -29,6 +29,8 @@ type Effect[P any] struct {
 	call     node.Func
 	inTx     txFunc
 	endpoint *Endpoint
+
+	function *function // nil unless it is a step's of a Flow
 }
 
 // EffectOptions tune an [Effect]. A nil pointer and the zero value of each field give the defaults.
@@ -145,6 +147,10 @@ func (*Effect[P]) payloadType() reflect.Type { return reflect.TypeFor[P]() }
 
 // checkPayload lets a fraction be rounded, since a sender may print more digits than it means. A whole number may be an id.
 func (e *Effect[P]) checkPayload(text string) error {
+	if e.function != nil {
+		_, err := e.function.decodePayload([]byte(text))
+		return err
+	}
 	payload, err := decode[P]([]byte(text))
 	if err != nil {
 		return err
@@ -161,6 +167,9 @@ func (e *Effect[P]) register(r *registry) string {
 	}
 	described := node.Effect{Settings: r.remoteOf(e.name, e.options), Func: e.call, Check: payloadCheckOf(e.payloadType())}
 	described.Own = typedEffect{effects.Configured{Name: e.name, About: "calls a Go function", Host: "this program", Verbatim: true}, e}
+	if e.function != nil {
+		described.Check, described.Settings.ReadOnly = e.function.payloadCheck(), e.function.isReadOnly
+	}
 	described.Keep = r.retention("effect "+e.name+": Retention", e.options.Retention)
 	level := r.isolationOf(e.name, e.options.Isolation, e.inTx != nil)
 	switch {

@@ -11,6 +11,7 @@ import (
 	"comanda/relay/node"
 	"comanda/schema/effect"
 	"comanda/store/db"
+	"comanda/store/diff"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -28,13 +29,15 @@ type registry struct {
 	rowCheck      *rowCheck
 
 	assembled *node.Tasks
-	signals   map[string]map[string]AnySignal // by name, and then by workflow
+	signals   map[string]map[string]AnySignal   // by name, and then by workflow
+	functions map[string]map[string][]diff.Need // by workflow, and then by effect
 }
 
 // newRegistry assembles the tasks of a Config. It notes their faults, which err reports.
 func newRegistry(c Config, network *effects.Network) *registry {
 	r := &registry{config: c, network: network, tasks: map[string]Task{}, assembled: node.NewTasks()}
 	r.signals = map[string]map[string]AnySignal{}
+	r.functions = map[string]map[string][]diff.Need{}
 	r.transactions = &transactions{shared: map[string]*turns{}}
 	r.rowCheck = &rowCheck{}
 	r.checkSettings()

@@ -12,15 +12,22 @@ import (
 // checkRequired is relay.Options.CheckMembers. Decoding allows a missing member, and would hand a function a zero in its place.
 func (r *registry) checkRequired(name, payload string) error {
 	task := r.tasks[name]
-	if task == nil || !mayHaveFields(task.payloadType()) {
+	if task == nil {
 		return nil
 	}
-	path := findMissingMember(treeOf([]byte(payload)), task.payloadType())
+	return checkRequired([]byte(payload), task.payloadType())
+}
+
+func checkRequired(text []byte, t reflect.Type) error {
+	if !mayHaveFields(t) {
+		return nil
+	}
+	path := findMissingMember(treeOf(text), t)
 	if path == "" {
 		return nil
 	}
 	const advice = "add the member, or make the field a pointer, omitempty or omitzero"
-	return fmt.Errorf("it has no member %.100s, which %s requires: %s", strings.TrimPrefix(path, "."), task.payloadType(), advice)
+	return fmt.Errorf("it has no member %.100s, which %s requires: %s", strings.TrimPrefix(path, "."), t, advice)
 }
 
 // mayHaveFields spares a payload of any other type its decoding.

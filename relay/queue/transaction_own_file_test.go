@@ -235,8 +235,9 @@ func TestFunctionThatKillsItsProcessIsParked(t *testing.T) {
 // A function that runs inside its transition leaves no row in comanda_tx_results.
 func TestRollbackAfterARestartUndoesACalledStep(t *testing.T) {
 	pgtest.FileOnly(t, "its functions write comanda's file")
+	paying := checkoutInSteps().Steps[0]
 	flow := &queue.Workflow[Order, struct{}]{Name: "w", Steps: []queue.Step{
-		{Name: "charge", Do: charge, Undo: refund, UndoPayload: ".input"},
+		{Name: "charge", Do: paying.Do, Undo: paying.Undo, UndoPayload: ".input"},
 		{Name: "wait", After: []string{"charge"}, Signal: approved},
 	}}
 	database := storetest.Path(t)

@@ -8,7 +8,7 @@ import (
 )
 
 // Workflow is a graph of steps whose runs have an input of type I and an output of type O. Use struct{} for either if there is
-// none. Don't change a Workflow after [Open].
+// none. [Define] builds one from functions, without jq. Don't change a Workflow after [Open].
 //
 // If any step has an Undo, a rejected step rolls its run back. Without undos, or with [Step.OnRejection], the run waits for an
 // operator.
@@ -51,6 +51,8 @@ type Workflow[I, O any] struct {
 
 	// Retention replaces [Config.Retention] for this workflow's runs, with their steps and results.
 	Retention time.Duration
+
+	flow *flow // nil unless Define has built it
 }
 
 // Step is one node of a [Workflow]. It needs a Name, and either Do or Signal.
@@ -197,6 +199,7 @@ func (w *Workflow[I, O]) register(r *registry) string {
 	if w.OnEnd != nil {
 		d.OnEnd = r.addOnEnd(of+"OnEnd", w.OnEnd, w.OnEndInput)
 	}
+	d = d.WithReadOnly(w.flow.register(r, of))
 	w.checkPaths(r, of)
 	r.assembled.AddWorkflow(d.InZone(r.config.Zone), r.retention(of+"Retention", w.Retention))
 	return w.Name

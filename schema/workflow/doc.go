@@ -17,6 +17,7 @@
 //	failure.go       fail-when and .errors
 //	refresh.go       whether a run fits another definition; refresh_payloads.go rebuilds its open tickets
 //	replay.go        what a definition would have sent for a recorded run
+//	ahead.go         what an unfinished run may still send
 //	path.go          whether a restored run leaves the path of the lost one; choice.go, whether it could
 //	end.go           the output, the next run of a chain, and the ticket for on-end
 //	child.go         what a child run is to its parent

@@ -1,5 +1,6 @@
 // Package diff compares the workflows of a program that is about to be deployed with those of its database. It only reads, in short
-// transactions. fit.go asks what a refresh would do, replay.go what real runs would send, and text.go prints the report.
+// transactions. fit.go asks what a refresh would do, replay.go what real runs would send, and functions.go which runs a changed Go
+// function would stop. text.go prints the report.
 package diff
 
 import (
@@ -26,6 +27,10 @@ type Options struct {
 	IsLibrary bool
 	// CheckPayload returns why an effect would refuse a payload. It may be nil.
 	CheckPayload func(effect, payload string) error
+	// Tasks names the program's effects and workflows.
+	Tasks []string
+	// Functions has what the functions of a workflow read, by that workflow and then by their effects.
+	Functions map[string]map[string][]Need
 	// Runs is how many of a workflow's newest runs are replayed.
 	Runs int
 }
@@ -49,11 +54,14 @@ type Workflow struct {
 	Changes         []workflow.Change `json:"changes"`
 	Refresh         Refresh           `json:"refresh"`
 	Replay          Replay            `json:"replay"`
+	// HasFunctions says that its steps are Go functions, whose code is not compared. Such a workflow is always listed.
+	HasFunctions bool   `json:"has_functions,omitempty"`
+	Stops        []Stop `json:"stops,omitempty"`
 }
 
-// IsSafe is false if an expression fails, or a run does not fit.
+// IsSafe is false if an expression fails, a run does not fit, or a run would wait.
 func (r Report) IsSafe() bool {
-	return !r.HasFailures() && !slices.ContainsFunc(r.Workflows, func(w Workflow) bool { return len(w.Refresh.Misfits) > 0 })
+	return !r.HasFailures() && !slices.ContainsFunc(r.Workflows, func(w Workflow) bool { return len(w.Refresh.Misfits)+len(w.Stops) > 0 })
 }
 
 // HasFailures reports whether an expression fails in the replay.
@@ -109,7 +117,8 @@ func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, err
 			w.Changes = append(w.Changes, workflow.Changes(old, after)...)
 			w.Reordered = len(w.Changes) == 0 && !slices.EqualFunc(old.Steps, after.Steps, haveSamePlace)
 			w.ChangedChildren = changedChildren(after, before.definitions, catalogOf(opt.Workflows))
-			if !w.hasChanged() && !w.ChecksMembers && len(w.ChangedChildren) == 0 {
+			w.HasFunctions = len(opt.Functions[after.Name]) > 0
+			if !w.needsReplay() && !w.HasFunctions {
 				continue
 			}
 			if err := w.compare(ctx, database, old, after, opt); err != nil {
@@ -135,6 +144,10 @@ func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, err
 
 func (w Workflow) hasChanged() bool { return len(w.Changes) > 0 || w.Reordered }
 
+func (w Workflow) needsReplay() bool {
+	return w.hasChanged() || w.ChecksMembers || len(w.ChangedChildren) > 0
+}
+
 func haveSamePlace(a, b workflow.Step) bool {
 	return a.Name == b.Name && slices.Equal(a.After, b.After)
 }
@@ -156,6 +169,11 @@ func newWorkflow(name string) Workflow {
 }
 
 func (w *Workflow) compare(ctx context.Context, database *outbox.DB, before, after workflow.Definition, opt Options) error {
+	if w.HasFunctions {
+		if err := w.findStops(ctx, database, opt); err != nil || !w.needsReplay() {
+			return err
+		}
+	}
 	both, err := compile(before, after)
 	if err != nil {
 		return err

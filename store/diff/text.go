@@ -48,6 +48,19 @@ func (w Workflow) lines() []string {
 	for _, c := range w.Changes {
 		lines = append(lines, "  "+changeText(c))
 	}
+	if w.HasFunctions {
+		lines = append(lines, "  the code of its functions can't be compared, and unfinished runs call the new code")
+	}
+	for _, stop := range w.Stops {
+		subject := stop.Step
+		if stop.Undo {
+			subject = "the undo of " + subject
+		}
+		lines = append(lines, fmt.Sprintf("  %s would wait at %s; run %d: %s", counted(stop.Runs, "unfinished run"), subject, stop.Example, stop.Reason))
+	}
+	if !w.needsReplay() {
+		return lines
+	}
 	lines = append(lines, w.Refresh.lines()...)
 	return append(lines, w.Replay.lines()...)
 }

@@ -13,7 +13,8 @@ func (r Remote) rejected(v Verdict, t outbox.Ticket, p outbox.Past, reply outbox
 	// A function is trusted to know its earlier calls. For a step it must promise that, since a rollback would follow.
 	isFunction := r.Policy(p) == repeatOwnCalls
 	isTrusted := isFunction && !outbox.IsStepKey(t.Key)
-	v.EndsDoubt = isTrusted || r.rejectionEndsDoubt(p, reply)
+	hasOnlyRead := r.ReadOnly && !p.Presumed // a lost database may have got a result, and gone on
+	v.EndsDoubt = isTrusted || hasOnlyRead || r.rejectionEndsDoubt(p, reply)
 	if isFunction && !v.EndsDoubt {
 		reason := r.rejectedInDoubt(p, v.Reason())
 		v.Detail = reason.Detail

@@ -1,0 +1,114 @@
+package queue_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"comanda/relay/queue"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+)
+
+// deployed is a workflow in one of its releases. Its run waits for a signal between the steps pay and ship.
+type deployed[R any] struct {
+	result     R
+	isOptional bool // pay
+	readsGift  bool // ship
+	gift       string
+	undone     chan string
+}
+
+func (d deployed[R]) workflow() *queue.Workflow[struct{}, string] {
+	return queue.Define("w", func(f plainFlow) queue.Handle[string] {
+		var reads []queue.AnyHandle
+		if d.gift != "deleted" {
+			gift := giving(f, "gift", "ribbon").Undo(func(_ plainCall, result string) error { d.undone <- result; return nil })
+			if d.gift == "removed" {
+				gift.Removed()
+			}
+			if d.readsGift {
+				reads = append(reads, gift)
+			}
+		}
+		pay := giving(f, "pay", d.result).Undo(func(plainCall, R) error { return nil })
+		if d.isOptional {
+			reads = append(reads, pay.When(queue.Compute(f, "never", func(plainCall) (bool, error) { return false, nil }).After()))
+		} else {
+			reads = append(reads, pay)
+		}
+		queue.Wait(f, consent, 0)
+		return giving(f, "ship", "shipped", reads...)
+	})
+}
+
+type (
+	payment struct {
+		ID string `json:"id"`
+	}
+	longerPayment struct {
+		payment
+		Cents int `json:"cents"`
+	}
+)
+
+func TestDeployNeverGivesAFunctionAZero(t *testing.T) {
+	paid := deployed[payment]{result: payment{"p1"}}
+	for name, c := range map[string]struct {
+		before, after *queue.Workflow[struct{}, string]
+		says          string // both Diff and the run; "" if it goes on
+	}{
+		"nothing has changed":   {paid.workflow(), paid.workflow(), ""},
+		"a step is kept":        {paid.workflow(), deployed[payment]{gift: "removed"}.workflow(), ""},
+		"a handle is new":       {paid.workflow(), deployed[payment]{readsGift: true}.workflow(), "it lacks the result of step gift"},
+		"a type is another":     {paid.workflow(), deployed[int]{}.workflow(), "the result of step pay: the JSON does not decode into int"},
+		"a field is new":        {paid.workflow(), deployed[longerPayment]{}.workflow(), "the result of step pay: it has no member cents"},
+		"a step is now certain": {deployed[*payment]{isOptional: true}.workflow(), deployed[*payment]{}.workflow(), "step pay"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			path := waitingRun(t, c.before)
+			report := must(queue.Diff(t.Context(), queue.Config{Database: path, Tasks: []queue.Task{c.after}}, 0))
+			wantText(t, report.String(), "the code of its functions can't be compared")
+			_, stop, _ := strings.Cut(report.String(), "1 unfinished run would wait at ship; ")
+			if (stop == "") != (c.says == "") || !strings.Contains(stop, c.says) || (c.says != "" && report.IsSafe()) {
+				t.Errorf("want %q in\n%s", c.says, report)
+			}
+
+			run := c.after.Run(start(t, path, c.after), "1")
+			must(run.Signal(t.Context(), nil, consent.Event("answer", "yes")))
+			if _, err := run.Await(t.Context()); c.says == "" {
+				noError(t, err)
+			} else {
+				wantError(t, err, queue.ErrNeedsOperator, c.says)
+				wantText(t, must(run.Status(t.Context())).State, "running")
+			}
+		})
+	}
+}
+
+// waitingRun returns a closed database with one run that waits for its signal.
+func waitingRun(t *testing.T, w *queue.Workflow[struct{}, string]) (path string) {
+	path = storetest.Path(t)
+	q := start(t, path, w)
+	must(w.Run(q, "1").Start(t.Context(), nil, struct{}{}, nil))
+	testrun.Await(t, "the run to wait", func() bool {
+		return rows(t, path, `SELECT count(*) FROM run_steps WHERE step = 'consent'`) == "[[1]]"
+	})
+	noError(t, q.Close())
+	return path
+}
+
+func TestRemovedStepIsStillUndone(t *testing.T) {
+	t.Parallel()
+	path := waitingRun(t, deployed[int]{}.workflow())
+	report := must(queue.Diff(t.Context(), queue.Config{Database: path, Tasks: []queue.Task{deployed[int]{gift: "deleted"}.workflow()}}, 0))
+	wantText(t, report.String(), "would wait at the undo of gift; run 1: the program lacks w.gift.undo")
+
+	release := deployed[int]{gift: "removed", undone: make(chan string, 1)}
+	w := release.workflow()
+	q := start(t, path, w)
+	must(w.Run(q, "1").Cancel(t.Context(), nil))
+	wantText(t, fmt.Sprint(errOf(w.Run(q, "1").Await(t.Context()))), "cancelled")
+	wantText(t, <-release.undone, "ribbon")
+}

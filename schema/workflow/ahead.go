@@ -1,0 +1,105 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"comanda/schema/jq"
+)
+
+// CallAhead is a step or an undo that an unfinished run may still send, with what is known of its payload so far.
+type CallAhead struct {
+	Step   string
+	Undo   bool
+	Effect string // or its child's workflow
+
+	payload *expression // nil for the default
+	step    *step
+	planner *planner
+	values  map[[2]string][]string
+}
+
+// CallsAhead lists them by the run's own definition.
+func (r Record) CallsAhead(ctx context.Context) (all []CallAhead, err error) {
+	w, problems := Compile(r.Definition)
+	if len(problems) > 0 {
+		return nil, errors.New(problems[0].Says)
+	}
+	p := w.newPlanner(r.Run)
+	p.meter = newMeter(r.Budget, r.Now)
+	defer p.meter.stop()
+	_, isPastPivot := p.pivotTicket(Done)
+	for _, s := range w.steps {
+		tickets := p.tickets[s.Name]
+		mayBeSent := !p.hasEnded(s) && (!r.RollingBack || slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Status == InFlight || t.Status == InDoubt }))
+		if s.Signal == "" && mayBeSent {
+			all = append(all, p.callAhead(ctx, s, false))
+		}
+		lacksUndo := func(t Ticket) bool {
+			return t.hasHappened() && !p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}].hasHappened()
+		}
+		if s.Undo != "" && !isPastPivot && (mayBeSent || slices.ContainsFunc(tickets, lacksUndo)) {
+			all = append(all, p.callAhead(ctx, s, true))
+		}
+	}
+	return all, cmp.Or(ctx.Err(), p.loadErr)
+}
+
+func (p *planner) callAhead(ctx context.Context, s *step, isUndo bool) CallAhead {
+	c := CallAhead{Step: s.Name, Undo: isUndo, Effect: s.ticketType(), payload: s.payload, step: s, planner: p}
+	if isUndo {
+		c.Effect, c.payload = s.Undo, s.undoPayload
+	}
+	c.values = map[[2]string][]string{{"input", ""}: {p.run.Input}}
+	for _, earlier := range s.ancestors {
+		hasResult := p.hasEnded(earlier) && !slices.ContainsFunc(p.tickets[earlier.Name], func(t Ticket) bool { return !p.isAccepted(earlier, t) })
+		if !hasResult || !c.Carries("steps", earlier.Name) {
+			continue
+		}
+		if result, missing, err := p.resultOf(earlier); missing == nil && err == nil {
+			c.values[[2]string{"steps", earlier.Name}] = []string{encode(result)}
+		}
+	}
+	note := func(member, value string) { c.values[[2]string{member}] = append(c.values[[2]string{member}], value) }
+	for _, t := range p.tickets[s.Name] {
+		if isUndo && t.hasHappened() {
+			note("result", cmp.Or(p.loaded(t).Result, "null"))
+		}
+	}
+	isKnown := func(other *step) bool { return !s.each.reads.Includes("steps", other.Name) || p.hasEnded(other) }
+	if s.each != nil && !slices.ContainsFunc(s.ancestors, func(other *step) bool { return !isKnown(other) }) {
+		elements, _ := p.elements(ctx, s) // the run waits already if that fails
+		for _, element := range elements {
+			note("item", encode(element))
+		}
+	}
+	return c
+}
+
+// Carries reports whether the payload reads a member, which is run for $run. step is for the member steps.
+func (c CallAhead) Carries(member, step string) bool {
+	switch {
+	case c.payload == nil:
+		return false
+	case member == "run":
+		return jq.Uses(c.payload.source, "$run")
+	case member == "steps":
+		return c.payload.reads.Includes(member, step)
+	}
+	return c.payload.reads.Includes(member)
+}
+
+// Values are those that the run has for such a member already, as JSON.
+func (c CallAhead) Values(member, step string) []string { return c.values[[2]string{member, step}] }
+
+// MayLack reports whether an earlier step has been skipped or has failed, or still can.
+func (c CallAhead) MayLack(name string) bool {
+	earlier := c.planner.workflow.stepNamed(name)
+	if earlier == nil || (earlier.When == "" && !earlier.Optional) {
+		return false
+	}
+	lacks := func(t Ticket) bool { return t.Status != Empty && !c.planner.isAccepted(earlier, t) }
+	return !c.planner.hasEnded(earlier) || slices.ContainsFunc(c.planner.tickets[name], lacks)
+}
