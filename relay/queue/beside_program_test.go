@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"database/sql/driver"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -11,12 +12,15 @@ import (
 	"modernc.org/sqlite"
 
 	"comanda/relay/queue"
+	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/lab/pgtest"
 )
 
-// The driver keeps both for good, and allows no registration beside an open connection.
+// The driver keeps these for good, and allows no registration beside an open connection.
 func init() {
 	sqlite.MustRegisterScalarFunction("my_answer", 0, func(*sqlite.FunctionContext, []driver.Value) (driver.Value, error) { return int64(42), nil })
+	sqlite.MustRegisterCollationUtf8("mine", strings.Compare)
 	sqlite.RegisterConnectionHook(func(conn sqlite.ExecQuerierContext, dsn string) error {
 		if !strings.Contains(dsn, "hooked.db") {
 			return nil
@@ -41,8 +45,14 @@ func TestProgramsHookChangesNoSettingOfComanda(t *testing.T) {
 		var synchronous string
 		noError(t, q.SQLite().QueryRow(`PRAGMA synchronous`).Scan(&synchronous))
 		wantText(t, synchronous, "2")
+		must(q.SQLite().Exec(`CREATE TABLE IF NOT EXISTS my_names (name TEXT COLLATE mine UNIQUE)`))
 		noError(t, q.Close())
 	}
+	file := must(store.Open(t.Context(), path, db.Options{MustExist: true, Readers: 1}))
+	defer file.Close()
+	reader, done, err := file.OwnReader(t.Context())
+	noError(t, err)
+	noError(t, errors.Join(reader.QueryRowContext(t.Context(), `PRAGMA integrity_check`).Scan(new(string)), done()))
 }
 
 // The deferred trigger fires at the commit, and needs the tenant's role and path again.

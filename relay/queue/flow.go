@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"reflect"
+	"strings"
 	"time"
 )
 
@@ -74,9 +75,8 @@ func newNode[R, I any](f Flow[I], name string, reads ...AnyHandle) (Node[I, R], 
 	for _, handle := range reads {
 		step.reads = append(step.reads, step.take(handle))
 	}
-	from := newSource[R](f.flow, "steps")
-	from.step, step.result = step, newSource[R](f.flow, "result")
-	return Node[I, R]{Value[R]{from}}, step
+	step.result = newSource[R](f.flow, "result")
+	return Node[I, R]{newValue[R](step, false)}, step
 }
 
 // Do adds a step that calls a function, with the rules of [NewEffectWithResult]. So the function must be idempotent. reads are the
@@ -102,9 +102,10 @@ func Compute[I, R any](f Flow[I], name string, compute func(Call[I]) (R, error),
 	return node
 }
 
-// Wait adds a step that waits for a signal, and has its name. It fails after timeout, unless that is 0.
+// Wait adds a step that waits for a signal, and has its name, with - for each dot. It fails after timeout, unless that is 0.
+// A signal may stand for a payment, so a rollback asks an operator about it, unless the step has an undo or [Node.NeedsNoUndo].
 func Wait[I, D any](f Flow[I], signal Signal[D], timeout time.Duration) Node[I, D] {
-	node, step := newNode[D](f, string(signal))
+	node, step := newNode[D](f, strings.ReplaceAll(string(signal), ".", "-"))
 	step.signal, step.own.Timeout = signal, timeout
 	return node
 }
@@ -143,19 +144,32 @@ func (n Node[I, R]) UndoTx(undo func(Call[I], *sql.Tx, R) error) Node[I, R] {
 	return n.setUndo(undo, true, undo)
 }
 
+// NeedsNoUndo says that nothing of the step must be taken back, as with an approval. Without it or an undo, a rollback asks an
+// operator before it compensates the steps on which this one rests. It is an undo that does nothing.
+func (n Node[I, R]) NeedsNoUndo() Node[I, R] {
+	return n.Undo(func(Call[I], R) error { return nil }).UndoOptions(EffectOptions{AtLeastOnce: true})
+}
+
 func (n Node[I, R]) setUndo(given any, isTx bool, undo func(Call[I], *sql.Tx, R) error) Node[I, R] {
 	step := n.from.step.change()
 	if step.undo != nil {
 		step.refuse("it has two undos")
 	}
 	step.undo = newFunction(step, given, isTx, func(c Call[I], tx *sql.Tx) (struct{}, error) {
-		return struct{}{}, undo(c, tx, ofRun[R]{step.result}.Of(c))
+		var result R
+		if step.result.goType != reflect.TypeFor[struct{}]() {
+			result = ofRun[R]{step.result}.Of(c)
+		}
+		return struct{}{}, undo(c, tx, result)
 	})
 	return n
 }
 
 // After has the step follow only these steps and those that it reads, so that it runs beside the others. Without any it may begin
 // with the run. The next step follows all branches again.
+//
+//	hotel := queue.Do(f, "hotel", bookHotel)
+//	flight := queue.Do(f, "flight", bookFlight).After(charge) // and not after hotel
 func (n Node[I, R]) After(steps ...AnyHandle) Node[I, R] {
 	step := n.from.step.change()
 	step.hasOwnOrder = true
@@ -167,6 +181,7 @@ func (n Node[I, R]) After(steps ...AnyHandle) Node[I, R] {
 
 // Each runs the step once for each element of a list, and returns the handle of all results. The functions may read the element.
 //
+//	lines := queue.Compute(f, "lines", func(c queue.Call[Order]) ([]Line, error) { return c.Input.Lines, nil })
 //	line := queue.ElementOf(lines)
 //	holds := queue.Do(f, "reserve", func(c queue.Call[Order]) (Hold, error) { return stock.Reserve(c, c.Key, line.Of(c)) }).Each(line)
 func (n Node[I, R]) Each(element AnyElement) Value[[]R] {
@@ -175,9 +190,7 @@ func (n Node[I, R]) Each(element AnyElement) Value[[]R] {
 		step.refuse("it has Each twice")
 	}
 	step.each = step.take(element)
-	all := newSource[[]R](step.flow, "steps")
-	all.step, all.isList = step, true
-	return Value[[]R]{all}
+	return newValue[[]R](step, true)
 }
 
 // Pivot sets [Step.Pivot].

@@ -3,10 +3,13 @@ package queue
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"comanda/schema/workflow"
 )
 
 // A Flow becomes ordinary Steps, whose jq only picks the values that a step names. So the planner runs no function.
@@ -95,13 +98,16 @@ func (f *flow) finish(handle AnyHandle) (steps []Step, output, again string) {
 	end := f.end
 	end.reads = []*source{end.take(handle)}
 	end.checkReads()
+	if end.when != nil && f.input.goType.Kind() == reflect.Bool {
+		end.refuse("the input of a loop can't be a bool: put it into a struct")
+	}
 	for _, fault := range end.faults {
 		f.faults = append(f.faults, "its output or Again: "+fault)
 	}
 	if end.when != nil {
-		again = fmt.Sprintf("if %s then %s else null end", end.when.condition(), end.payload.path())
+		again = fmt.Sprintf("if %s then %s else null end", end.when.condition(), end.payload.valueOrEmpty())
 	}
-	return steps, end.reads[0].path(), again
+	return steps, end.reads[0].value(), again
 }
 
 func (s *flowStep) build(last []string) Step {
@@ -114,13 +120,13 @@ func (s *flowStep) build(last []string) Step {
 	step.Do, step.Signal, step.When, step.After = s.task, s.signal, s.whenText(), s.parents(last)
 	reads := slices.Concat([]*source{s.flow.input}, s.reads)
 	if s.each != nil {
-		step.Each, reads = s.each.list.path(), append(reads, s.each)
+		step.Each, reads = s.each.list.valueOrEmpty(), append(reads, s.each)
 	}
 	if s.notBefore != nil {
 		step.NotBefore = s.notBefore.path()
 	}
 	if s.payload != nil {
-		step.Payload = s.payload.path()
+		step.Payload = s.payload.value()
 	}
 	effect := s.flow.name + "." + step.Name
 	if s.do != nil {
@@ -128,7 +134,9 @@ func (s *flowStep) build(last []string) Step {
 		s.flow.functions = append(s.flow.functions, s.do)
 	}
 	if s.undo != nil {
-		reads := slices.Concat(reads, []*source{s.result})
+		if s.result.goType != reflect.TypeFor[struct{}]() { // or a missing result would hold the undo up
+			reads = slices.Concat(reads, []*source{s.result})
+		}
 		step.Undo, step.UndoPayload = s.undo.asEffect(effect+".undo", s.undoOptions, reads), payloadText(reads)
 		s.flow.functions = append(s.flow.functions, s.undo)
 	}
@@ -255,21 +263,41 @@ func (s *source) path() string {
 // condition gives no value, and so has the run wait, for a result that an older function has stored with another type.
 func (s *source) condition() string { return s.path() + " | booleans" }
 
-// lackText is jq for a step's NoResultError or null, and "" for a step that always has a result.
+// mayBeNull reports whether null is one of its values, and so could hide that its step was skipped.
+func (s *source) mayBeNull() bool {
+	_, err := s.decode([]byte("null"))
+	return err == nil
+}
+
+func (s *source) isSkippedText() string {
+	return "." + workflow.SkippedMember + "." + keyText(s.step.own.Name)
+}
+
+// value is path for a place that no function checks. A refresh may have kept a skip of an older definition.
+func (s *source) value() string {
+	if s.step == nil || !s.mayBeNull() || s.goType == reflect.TypeFor[struct{}]() {
+		return s.path()
+	}
+	return fmt.Sprintf(`if %s then %q | error else %s end`, s.isSkippedText(), "step "+s.step.own.Name+" was skipped", s.path())
+}
+
+// valueOrEmpty is value for a place that takes no null.
+func (s *source) valueOrEmpty() string {
+	empty := map[reflect.Kind]string{reflect.Slice: "[]", reflect.Map: "{}"}[s.goType.Kind()]
+	if !s.mayBeNull() || s.goType == reflect.TypeFor[struct{}]() {
+		return s.path()
+	}
+	return s.value() + " | . // " + cmp.Or(empty, `("its value is nil" | error)`)
+}
+
+// lackText is jq for a step's NoResultError or null. It is "" where any null means that the payload does not fit.
 func (s *source) lackText() string {
-	var failed, skipped string
+	otherwise := "null"
 	if s.step.own.Optional {
-		failed = ".errors." + keyText(s.step.own.Name)
+		otherwise = ".errors." + keyText(s.step.own.Name)
 	}
-	if when := s.step.whenText(); when != "" {
-		isSkipped := s.path() + " == null"
-		if _, err := s.decode([]byte("null")); err == nil { // a done step may have that result too
-			isSkipped += " and (" + when + " | not)"
-		}
-		skipped = "if " + isSkipped + ` then {cause: "skipped"} else null end`
+	if !s.mayLack && !s.mayBeNull() {
+		return ""
 	}
-	if failed != "" && skipped != "" {
-		return failed + " // (" + skipped + ")"
-	}
-	return cmp.Or(failed, skipped)
+	return "if " + s.isSkippedText() + ` then {cause: "skipped"} else ` + otherwise + " end"
 }

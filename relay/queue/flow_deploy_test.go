@@ -61,6 +61,7 @@ func TestDeployNeverGivesAFunctionAZero(t *testing.T) {
 		"nothing has changed":   {paid.workflow(), paid.workflow(), ""},
 		"a step is kept":        {paid.workflow(), deployed[payment]{gift: "removed"}.workflow(), ""},
 		"a handle is new":       {paid.workflow(), deployed[payment]{readsGift: true}.workflow(), "it lacks the result of step gift"},
+		"an array is longer":    {deployed[[1]int]{}.workflow(), deployed[[2]int]{}.workflow(), "it has no member [1]"},
 		"a type is another":     {paid.workflow(), deployed[int]{}.workflow(), "the result of step pay: the JSON does not decode into int"},
 		"a field is new":        {paid.workflow(), deployed[longerPayment]{}.workflow(), "the result of step pay: it has no member cents"},
 		"a step is now certain": {deployed[*payment]{isOptional: true}.workflow(), deployed[*payment]{}.workflow(), "step pay"},
@@ -111,4 +112,39 @@ func TestRemovedStepIsStillUndone(t *testing.T) {
 	must(w.Run(q, "1").Cancel(t.Context(), nil))
 	wantText(t, fmt.Sprint(errOf(w.Run(q, "1").Await(t.Context()))), "cancelled")
 	wantText(t, <-release.undone, "ribbon")
+}
+
+// The refresh keeps the skip, and the new definition has no condition that could tell.
+func TestRefreshGivesNoNilForASkippedStep(t *testing.T) {
+	t.Parallel()
+	path := waitingRun(t, deployed[*payment]{isOptional: true}.workflow())
+	w := queue.Define("w", func(f plainFlow) queue.Handle[string] {
+		giving(f, "gift", "ribbon").NeedsNoUndo()
+		queue.Compute(f, "never", func(plainCall) (bool, error) { return false, nil }).After()
+		pay := giving(f, "pay", &payment{}).NeedsNoUndo()
+		queue.Wait(f, consent, 0)
+		return giving(f, "ship", "shipped", pay)
+	})
+	run := w.Run(start(t, path, w), "1")
+	command(t, path, "runs", "refresh", "1")
+	must(run.Signal(t.Context(), nil, consent.Event("answer", "yes")))
+	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "step pay, which has none (skipped)")
+}
+
+func parentOf[P any](input P) *queue.Workflow[struct{}, string] {
+	child := queue.Define("child", func(f queue.Flow[P]) queue.Handle[string] {
+		return queue.Do(f, "a", func(queue.Call[P]) (string, error) { return "", nil })
+	})
+	return queue.Define("w", func(f plainFlow) queue.Handle[string] {
+		pay := giving(f, "pay", input)
+		queue.Wait(f, consent, 0)
+		return queue.Child(f, "ship", child, pay)
+	})
+}
+
+func TestDiffChecksTheInputOfAChild(t *testing.T) {
+	t.Parallel()
+	path := waitingRun(t, parentOf(payment{"p1"}))
+	report := must(queue.Diff(t.Context(), queue.Config{Database: path, Tasks: []queue.Task{parentOf(longerPayment{})}}, 0))
+	wantText(t, report.String(), "would wait at ship; run 1: it has no member cents")
 }

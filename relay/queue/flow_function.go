@@ -30,16 +30,21 @@ func newFunction[I, R any](s *flowStep, given any, isTx bool, do func(Call[I], *
 		s.refuse("its function is nil")
 	}
 	f := &function{result: reflect.TypeFor[R](), isTx: isTx}
-	f.call = func(ctx context.Context, tx *sql.Tx, t Ticket[json.RawMessage]) (any, error) {
+	f.call = func(ctx context.Context, tx *sql.Tx, t Ticket[json.RawMessage]) (_ any, err error) {
+		if f.isReadOnly { // no failure leaves it in doubt
+			defer func() {
+				if err != nil && !errors.Is(err, ErrPermanent) {
+					err = rolledBack(err)
+				}
+			}()
+			defer recoverInto(&err)
+		}
 		readings, err := f.decodePayload(t.Payload)
 		if err != nil {
 			return nil, err
 		}
 		ctx = context.WithValue(ctx, readingsKey{}, readings)
 		result, err := do(Call[I]{Context: ctx, Input: ofRun[I]{s.flow.input}.Of(ctx), Key: t.Key, AggregateID: t.AggregateID, Attempt: t.Attempt}, tx)
-		if err != nil && f.isReadOnly && !errors.Is(err, ErrPermanent) {
-			return nil, rolledBack(err)
-		}
 		return &result, err
 	}
 	return f

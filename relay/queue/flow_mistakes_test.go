@@ -56,7 +56,7 @@ func TestOpenStopsMistakesOfAFlow(t *testing.T) {
 		"step b: one of its handles is empty":  func(f plainFlow, _ intStep) { giving(f, "b", 1, queue.Value[int]{}) },
 		"step c: one of its handles is empty":  func(f plainFlow, _ intStep) { giving(f, "c", 1).Each(queue.ElementOf[int](nil)) },
 		`are called "w.a"`:                     func(f plainFlow, _ intStep) { giving(f, "a", 1) },
-		"take a name in lower case":            func(f plainFlow, _ intStep) { queue.Wait(f, queue.Signal[int]("a.b"), 0) },
+		"take a name in lower case":            func(f plainFlow, _ intStep) { queue.Wait(f, queue.Signal[int]("a:b"), 0) },
 		"its function is nil":                  func(f plainFlow, _ intStep) { queue.Do[struct{}, int](f, "b", nil) },
 		"has no exported field":                func(f plainFlow, _ intStep) { giving(f, "b", struct{ cents int }{1}) },
 		"unsupported type: chan int":           func(f plainFlow, _ intStep) { giving(f, "b", make(chan int)) },

@@ -88,7 +88,7 @@ func shipping(d *deeds, version int) *queue.Workflow[basket, string] {
 			Undo(func(basketCall, []string) error { return nil }).When(isGift)
 		coupon := queue.Do(f, "coupon", func(basketCall) (int, error) { return 0, fmt.Errorf("expired: %w", queue.ErrPermanent) }).
 			Options(queue.EffectOptions{RemembersRejections: true}).Optional()
-		answer := queue.Wait(f, consent, 24*time.Hour)
+		answer := queue.Wait(f, consent, 24*time.Hour).NeedsNoUndo()
 		two := queue.Compute(f, "check", func(c basketCall) (int, error) {
 			if answer.Of(c) == "no" {
 				return 0, queue.ErrPermanent
@@ -233,7 +233,7 @@ func TestConditionNeverMakesARollbackAsk(t *testing.T) {
 	w := queue.Define("w", func(f plainFlow) queue.Handle[bool] {
 		giving(f, "a", 1).Undo(func(plainCall, int) error { isUndone = true; return nil })
 		queue.Compute(f, "holds", func(plainCall) (bool, error) { return true, nil })
-		return queue.Compute(f, "fails", func(plainCall) (bool, error) { return false, errors.New("a bug") }).Options(queue.EffectOptions{RetryBudget: 1})
+		return queue.Compute(f, "fails", func(plainCall) (bool, error) { panic("a bug") }).Options(queue.EffectOptions{RetryBudget: 1})
 	})
 	box := comandatest.Open(t, comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{w}}})
 	run := w.Run(box.Queue(), "1")
@@ -285,5 +285,37 @@ func TestChainStoresBytesInProportionToItsLength(t *testing.T) {
 	t.Logf("15 steps store %.0f bytes of payloads, and 60 steps %.0f", short, long)
 	if long > 4.3*short {
 		t.Error("four times the steps take more than four times the bytes")
+	}
+}
+
+// The pivot of shipping would have its rollback ask nothing.
+func TestDeclinedApprovalRollsBack(t *testing.T) {
+	t.Parallel()
+	const review = queue.Signal[bool]("order.reviewed")
+	w := queue.Define("w", func(f plainFlow) queue.Handle[bool] {
+		giving(f, "charge", 1).Undo(func(plainCall, int) error { return nil })
+		queue.Wait(f, review, 0).NeedsNoUndo()
+		return queue.Compute(f, "check", func(plainCall) (bool, error) { return false, queue.ErrPermanent })
+	})
+	box := comandatest.Open(t, comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{w}}})
+	must(w.Run(box.Queue(), "1").Start(t.Context(), nil, struct{}{}, nil))
+	box.Drain()
+	must(w.Run(box.Queue(), "1").Signal(t.Context(), nil, review.Event("review", false)))
+	box.Drain()
+	box.Require("1", "rolled_back")
+}
+
+func TestNilIsAnEmptyList(t *testing.T) {
+	t.Parallel()
+	w := queue.Define("w", func(f queue.Flow[[]int]) queue.Handle[[]int] {
+		rest := queue.Compute(f, "rest", func(queue.Call[[]int]) ([]int, error) { return nil, nil })
+		queue.Do(f, "never", func(queue.Call[[]int]) (int, error) { return 0, queue.ErrPermanent }).Each(queue.ElementOf(rest))
+		f.Again(queue.Compute(f, "more", func(c queue.Call[[]int]) (bool, error) { return len(c.Input) > 0, nil }), rest)
+		return f.Input()
+	})
+	run := w.Run(comandatest.Open(t, comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{w}}}).Queue(), "1")
+	must(run.Start(t.Context(), nil, []int{1}, nil))
+	if input := must(run.Await(t.Context())); len(input) > 0 {
+		t.Errorf("the last run had the input %v", input)
 	}
 }

@@ -18,7 +18,15 @@ type Handle[R any] interface {
 type AnyHandle interface{ source() *source }
 
 // Value is the [Handle] of a step's result.
-type Value[R any] struct{ from *source }
+type Value[R any] struct{ from, maybe *source }
+
+func newValue[R any](step *flowStep, isList bool) Value[R] {
+	from := newSource[R](step.flow, "steps")
+	from.step, from.isList = step, isList
+	maybe := *from
+	maybe.mayLack = true
+	return Value[R]{from: from, maybe: &maybe}
+}
 
 func (v Value[R]) source() *source { return v.from }
 
@@ -32,11 +40,7 @@ func (v Value[R]) When(holds Handle[bool]) Maybe[R] { return v.Maybe().When(hold
 func (v Value[R]) Optional() Maybe[R] { return v.Maybe().Optional() }
 
 // Maybe returns the handle for a step that [Node.With] has made optional or conditional.
-func (v Value[R]) Maybe() Maybe[R] {
-	from := *v.from
-	from.mayLack = true
-	return Maybe[R]{&from}
-}
+func (v Value[R]) Maybe() Maybe[R] { return Maybe[R]{v.maybe} }
 
 // Maybe is the handle of a step that may be skipped or fail. Such a step can't be read through a [Handle].
 type Maybe[R any] struct{ from *source }
@@ -161,8 +165,11 @@ type readingsKey struct{}
 func readingOf(ctx context.Context, from *source) reading {
 	all, _ := ctx.Value(readingsKey{}).(map[*source]reading)
 	found, isNamed := all[from]
+	if !isNamed && from.list != nil {
+		panic("a function reads an element, and its step lacks Each of that element")
+	}
 	if !isNamed {
-		panic(fmt.Sprintf("a function reads %s, and its step does not name that handle: add it after the function", from))
+		panic(fmt.Sprintf("a function reads %s, and its step does not name that handle: add it to the arguments after the function", from))
 	}
 	return found
 }

@@ -56,6 +56,9 @@ func findMissingMember(value any, t reflect.Type) string {
 				return fmt.Sprintf("[%d]%s", i, path)
 			}
 		}
+		if t.Kind() == reflect.Array && items != nil && len(items) < t.Len() {
+			return fmt.Sprintf("[%d]", len(items))
+		}
 	case reflect.Map:
 		for _, name := range slices.Sorted(maps.Keys(object)) {
 			path := findMissingMember(object[name], t.Elem())

@@ -27,9 +27,9 @@ const sqlSetLocal = `SELECT
 // A function may choose its tenant by SET LOCAL ROLE or SET LOCAL search_path. comanda stores the outcome with the values from before,
 // and then puts the function's back, for its deferred triggers. The two that are not in force wait in variables.
 const (
-	keepIdentity = `set_config('comanda.role', current_setting('role'), true), set_config('comanda.search_path', current_setting('search_path'), true)`
-	keptRole     = `coalesce(nullif(current_setting('comanda.role'), ''), current_setting('role'))` // a RESET ALL empties it
-	keptPath     = `coalesce(nullif(current_setting('comanda.search_path'), ''), current_setting('search_path'))`
+	keepIdentity = `set_config('comanda.role', current_setting('role'), true), set_config('comanda.search_path', '=' || current_setting('search_path'), true)`
+	keptRole     = `coalesce(nullif(current_setting('comanda.role'), ''), current_setting('role'))`                          // a RESET ALL empties it
+	keptPath     = `coalesce(substr(nullif(current_setting('comanda.search_path'), ''), 2), current_setting('search_path'))` // a path may be empty
 
 	sqlSwapIdentity = `SELECT set_config('role', kept_role, true), set_config('search_path', kept_path, true)
 	FROM (SELECT ` + keptRole + ` AS kept_role, ` + keptPath + ` AS kept_path, ` + keepIdentity + ` OFFSET 0) AS kept`

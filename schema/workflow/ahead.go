@@ -15,8 +15,10 @@ type CallAhead struct {
 	Undo   bool
 	Effect string // or its child's workflow
 
+	// Payloads are those of a step whose expressions have all that they read.
+	Payloads []string
+
 	payload *expression // nil for the default
-	step    *step
 	planner *planner
 	values  map[[2]string][]string
 }
@@ -48,14 +50,20 @@ func (r Record) CallsAhead(ctx context.Context) (all []CallAhead, err error) {
 }
 
 func (p *planner) callAhead(ctx context.Context, s *step, isUndo bool) CallAhead {
-	c := CallAhead{Step: s.Name, Undo: isUndo, Effect: s.ticketType(), payload: s.payload, step: s, planner: p}
+	c := CallAhead{Step: s.Name, Undo: isUndo, Effect: s.ticketType(), payload: s.payload, planner: p}
 	if isUndo {
 		c.Effect, c.payload = s.Undo, s.undoPayload
 	}
 	c.values = map[[2]string][]string{{"input", ""}: {p.run.Input}}
 	for _, earlier := range s.ancestors {
 		hasResult := p.hasEnded(earlier) && !slices.ContainsFunc(p.tickets[earlier.Name], func(t Ticket) bool { return !p.isAccepted(earlier, t) })
-		if !hasResult || !c.Carries("steps", earlier.Name) {
+		if !c.Carries("steps", earlier.Name) {
+			continue
+		}
+		if data, isKept := p.run.Signals[earlier.Signal]; isKept && earlier.Signal != "" && !earlier.OnlyWakes {
+			c.values[[2]string{"steps", earlier.Name}] = []string{data}
+		}
+		if !hasResult {
 			continue
 		}
 		if result, missing, err := p.resultOf(earlier); missing == nil && err == nil {
@@ -68,12 +76,18 @@ func (p *planner) callAhead(ctx context.Context, s *step, isUndo bool) CallAhead
 			note("result", cmp.Or(p.loaded(t).Result, "null"))
 		}
 	}
-	isKnown := func(other *step) bool { return !s.each.reads.Includes("steps", other.Name) || p.hasEnded(other) }
-	if s.each != nil && !slices.ContainsFunc(s.ancestors, func(other *step) bool { return !isKnown(other) }) {
-		elements, _ := p.elements(ctx, s) // the run waits already if that fails
-		for _, element := range elements {
-			note("item", encode(element))
-		}
+	isKnown := func(e *expression) bool {
+		return e == nil || !slices.ContainsFunc(s.ancestors, func(other *step) bool { return e.reads.Includes("steps", other.Name) && !p.hasEnded(other) })
+	}
+	if !isKnown(s.each) {
+		return c
+	}
+	elements, _ := p.elements(ctx, s) // if an expression fails, the deploy is not the cause
+	for _, element := range elements {
+		note("item", encode(element))
+	}
+	if !isUndo && isKnown(s.payload) {
+		c.Payloads, _ = p.payloads(ctx, s, elements)
 	}
 	return c
 }
@@ -97,9 +111,12 @@ func (c CallAhead) Values(member, step string) []string { return c.values[[2]str
 // MayLack reports whether an earlier step has been skipped or has failed, or still can.
 func (c CallAhead) MayLack(name string) bool {
 	earlier := c.planner.workflow.stepNamed(name)
-	if earlier == nil || (earlier.When == "" && !earlier.Optional) {
+	if earlier == nil {
 		return false
 	}
+	if !c.planner.hasEnded(earlier) {
+		return earlier.When != "" || earlier.Optional
+	}
 	lacks := func(t Ticket) bool { return t.Status != Empty && !c.planner.isAccepted(earlier, t) }
-	return !c.planner.hasEnded(earlier) || slices.ContainsFunc(c.planner.tickets[name], lacks)
+	return slices.ContainsFunc(c.planner.tickets[name], lacks)
 }

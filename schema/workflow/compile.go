@@ -228,7 +228,7 @@ func (c *compiler) duration(s *step, key, text string) time.Duration {
 // checkReads refuses a path that could only give null.
 func (c *compiler) checkReads(s *step, e *expression, members []string) {
 	for _, path := range e.reads {
-		if len(path) > 0 && !slices.Contains(members, path[0]) {
+		if len(path) > 0 && path[0] != SkippedMember && !slices.Contains(members, path[0]) {
 			c.refuse(s, e.key, "%s reads .%.50s, and sees only .%s", e.key, path[0], strings.Join(members, ", ."))
 			return
 		}

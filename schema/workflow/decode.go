@@ -37,6 +37,9 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 		p.results.byStep[ancestor] = result
 		results[ancestor.Name] = result
 	}
+	if e.namesSkipped {
+		scope[SkippedMember] = p.skippedBefore(s)
+	}
 	if e.namesErrors {
 		scope["errors"] = p.errorsBefore(s, e)
 	}
@@ -51,6 +54,19 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 		}
 	}
 	return scope, nil
+}
+
+// SkippedMember says of each earlier step whether it was skipped, which its null does not tell. It is for the expressions that
+// package queue generates. A refresh keeps a skip, so today's When can't tell either.
+const SkippedMember = "_skipped"
+
+func (p *planner) skippedBefore(s *step) map[string]any {
+	all := map[string]any{}
+	for _, ancestor := range s.ancestors {
+		tickets := p.tickets[ancestor.Name]
+		all[ancestor.Name] = len(tickets) == 0 || tickets[0].Status == Skipped
+	}
+	return all
 }
 
 func (p *planner) decodedInput() (any, error) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/itchyny/gojq"
@@ -20,7 +21,8 @@ type expression struct {
 	reads   jq.Reads // it waits for a missing result only if it may read it
 	// namesErrors is false for an expression such as . or .input.errors. Its scope gets no such member, or the payloads of
 	// released workflows would change.
-	namesErrors bool
+	namesErrors  bool
+	namesSkipped bool // likewise
 }
 
 var nestedErrors = regexp.MustCompile(`\.(input|steps|result|item)\.[\w.]*errors`)
@@ -55,6 +57,7 @@ func compileExpression(key, source string, dialect Dialect) (*expression, error)
 	}
 	e := &expression{key: key, source: dialect.complete(source), program: program, reads: jq.Analyze(source).Reads}
 	e.namesErrors = e.reads.Includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
+	e.namesSkipped = slices.ContainsFunc(e.reads, func(path []string) bool { return len(path) > 0 && path[0] == SkippedMember })
 	return e, nil
 }
 

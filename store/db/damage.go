@@ -152,7 +152,7 @@ func (f *Findings) Check(ctx context.Context, c Querier, pragma string) error {
 func (f *Findings) None() bool { return len(f.Pages)+len(f.Gaps)+len(f.Indexes) == 0 }
 
 func isWhole(ctx context.Context, dsn string) (bool, error) {
-	db, err := sql.Open(DriverName, dsn)
+	db, err := openShared(dsn)
 	if err != nil {
 		return false, err
 	}

@@ -19,8 +19,8 @@ const DriverName = "comanda-sqlite"
 
 func init() { sql.Register(DriverName, &sqlite.Driver{}) }
 
-// sharedConnector opens the connections that also run the program's statements, and so need its functions. A hook runs after
-// the settings of the DSN, so those are made again.
+// sharedConnector opens the connections that run the program's statements or check its tables, and so need its functions and
+// collations. A hook runs after the settings of the DSN, so those are made again.
 type sharedConnector struct {
 	driver.Connector
 	pragmas []string
@@ -41,6 +41,14 @@ func newSharedConnector(dsn string) (driver.Connector, error) {
 	}
 	c.pragmas = append(c.pragmas, settings["_pragma"]...)
 	return c, err
+}
+
+func openShared(dsn string) (*sql.DB, error) {
+	connector, err := newSharedConnector(dsn)
+	if err != nil {
+		return nil, err
+	}
+	return sql.OpenDB(connector), nil
 }
 
 // Connect implements driver.Connector.

@@ -362,7 +362,7 @@ func EachRow(ctx context.Context, conn *sql.Conn, query string, args []any, row 
 
 // The functions here work on a file without a DB, so they migrate nothing. Paths are absolute.
 func withConn(ctx context.Context, dsn string, fn func(*sql.Conn) error) error {
-	pool, err := sql.Open(DriverName, dsn)
+	pool, err := openShared(dsn)
 	if err != nil {
 		return err
 	}

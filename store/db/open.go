@@ -209,11 +209,11 @@ func (db *DB) openError(err error) error {
 
 // openConn opens the writer's connection, on which the functions of Part.Call run too.
 func (db *DB) openConn(ctx context.Context, dsn string) (*conn, error) {
-	connector, err := newSharedConnector(dsn)
+	pool, err := openShared(dsn)
 	if err != nil {
 		return nil, err
 	}
-	return db.takeConn(ctx, sql.OpenDB(connector))
+	return db.takeConn(ctx, pool)
 }
 
 // takeConn takes a pool's one connection. SQLite does not wait when two processes switch a new file to WAL at once, so ErrBusy

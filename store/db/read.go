@@ -42,7 +42,7 @@ func (db *DB) aside(ctx context.Context, dsn string) (*sql.Conn, func() error, e
 	if err := db.CheckPath(); err != nil { // the path may name another file
 		return nil, nil, err
 	}
-	pool, err := sql.Open(DriverName, dsn+db.opt.otherVFS())
+	pool, err := openShared(dsn + db.opt.otherVFS())
 	if err != nil {
 		return nil, nil, err
 	}

@@ -25,7 +25,7 @@ type Options struct {
 	Workflows []workflow.Definition
 	// IsLibrary says that it is a program on package queue. It removes only the workflows of its own kind.
 	IsLibrary bool
-	// CheckPayload returns why an effect would refuse a payload. It may be nil.
+	// CheckPayload returns why an effect would refuse a payload. It may be nil without Functions.
 	CheckPayload func(effect, payload string) error
 	// Tasks names the program's effects and workflows.
 	Tasks []string

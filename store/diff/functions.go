@@ -81,6 +81,11 @@ func (opt Options) refusal(name string, call workflow.CallAhead) string {
 			}
 		}
 	}
+	for _, payload := range call.Payloads {
+		if err := opt.CheckPayload(call.Effect, payload); err != nil {
+			return err.Error()
+		}
+	}
 	return ""
 }
 
