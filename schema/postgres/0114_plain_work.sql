@@ -33,7 +33,7 @@ CREATE VIEW comanda_unfolded_counts AS SELECT name COLLATE "C" AS name, state CO
   FROM comanda_unfolded, unnest(names, states, counts) AS change (name, state, n);
 
 -- These have the exact counts at any moment.
-CREATE VIEW comanda_ticket_counts AS SELECT effect_type, status, sum(n)::bigint AS n
+CREATE OR REPLACE VIEW comanda_ticket_counts AS SELECT effect_type, status, sum(n)::bigint AS n
   FROM (SELECT effect_type, status, n FROM ticket_counts UNION ALL SELECT * FROM comanda_unfolded_counts WHERE state = 'done') AS parts
   GROUP BY effect_type, status;
 CREATE VIEW comanda_run_counts AS SELECT workflow, state, sum(n)::bigint AS n

@@ -76,7 +76,8 @@ func DropTrigger(name string) string {
 func WithWriteLock(steps []schema.Step) []schema.Step {
 	const firstOnServer = 31
 	if steps[0].Version >= firstOnServer {
-		steps[len(steps)-1].SQL += `; CREATE OR REPLACE FUNCTION comanda_write_lock() RETURNS boolean RETURN true;`
+		steps[len(steps)-1].SQL += `; CREATE OR REPLACE FUNCTION comanda_write_lock() RETURNS boolean RETURN true;
+			CREATE VIEW comanda_ticket_counts AS SELECT effect_type, status, n FROM ticket_counts;`
 	}
 	return steps
 }
