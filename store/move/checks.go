@@ -33,7 +33,7 @@ func notEmpty(address string) error {
 func makeTarget(ctx context.Context, address string, opt db.Options) error {
 	opt.BeforeUpgrade = func(context.Context, string, int, int, db.Options) error { return notEmpty(address) }
 	if db.IsURL(address) {
-		opt.NoMigrate = true // openSide fails on an older schema too
+		opt.NoMigrate = true                              // openSide fails on an older schema too
 		if s, err := openSide(ctx, address); err == nil { // otherwise store.Open says why
 			opt.MustExist = true
 			_ = s.close()
