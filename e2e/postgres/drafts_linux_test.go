@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
@@ -40,7 +41,9 @@ func TestPostgresDailyWorkIsOptimistic(t *testing.T) {
 		_, _ = io.WriteString(w, `{"id":"1","status":"succeeded"}`)
 	}))
 	t.Cleanup(service.Close)
-	tr := newTrade(t, url)
+	line := pgtest.Proxy(t, url)
+	line.Delay(time.Millisecond) // a nearer server settles refunds under the lock
+	tr := newTrade(t, line.URL())
 	settings := tradeSettings + fmt.Sprintf("[effect-defaults]\nkey-ttl = '24h'\n[effect.mail]\nurl = %q\n[effect.courier]\nurl = %q\n", service.URL+"/mail", service.URL+"/courier")
 	for moment, ticket := range map[string]string{"refund.decided": "mail", "refund.done": "mail", "inventory.done": "mail", "order.accepted": "courier", "order.cancelled": "courier"} {
 		settings += fmt.Sprintf("[[rule]]\non = %q\nticket = %q\n", moment, ticket)
