@@ -124,8 +124,11 @@ func lacking(from *source) string {
 // decodeWhole is decode with the checks that the payload of any other function passes.
 func decodeWhole[T any](text []byte) (value T, err error) {
 	value, err = decode[T](text)
-	if err != nil || isEmptyStruct[T]() {
+	if err != nil {
 		return value, err
+	}
+	if isEmptyStruct[T]() {
+		return value, nil
 	}
 	if err := checkRequired(text, reflect.TypeFor[T]()); err != nil {
 		return value, errorOf(ErrInvalid, "%w", err)

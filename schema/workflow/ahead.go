@@ -66,7 +66,11 @@ func (p *planner) callAhead(ctx context.Context, s *step, isUndo bool) CallAhead
 		if !hasResult {
 			continue
 		}
-		if result, missing, err := p.resultOf(earlier); missing == nil && err == nil {
+		result, missing, err := p.resultOf(earlier)
+		if err != nil { // it is over the budget, so its value stays unknown
+			continue
+		}
+		if missing == nil {
 			c.values[[2]string{"steps", earlier.Name}] = []string{encode(result)}
 		}
 	}

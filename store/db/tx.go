@@ -57,8 +57,11 @@ func (tx *Tx) Exec(text string, args ...any) (int64, error) {
 }
 
 func (tx *Tx) exec(use postgres.Use, text string, args []any) (changed int64, err error) {
-	if err := tx.begin(use, text, args); err != nil || tx.plain != nil {
+	if err := tx.begin(use, text, args); err != nil {
 		return 0, err
+	}
+	if tx.plain != nil { // the statement is sent with the commit
+		return 0, nil
 	}
 	if tx.conn.direct != nil {
 		changed, err = tx.conn.direct.exec(text, args)

@@ -170,9 +170,12 @@ func newWorkflow(name string) Workflow {
 
 func (w *Workflow) compare(ctx context.Context, database *outbox.DB, before, after workflow.Definition, opt Options) error {
 	if w.HasFunctions {
-		if err := w.findStops(ctx, database, opt); err != nil || !w.needsReplay() {
+		if err := w.findStops(ctx, database, opt); err != nil {
 			return err
 		}
+	}
+	if !w.needsReplay() {
+		return nil
 	}
 	both, err := compile(before, after)
 	if err != nil {

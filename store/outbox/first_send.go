@@ -125,11 +125,14 @@ func claimedRow(t NewTicket, r ClaimRequest, seq int64, request ...any) db.Row {
 // insertClaimed fills ids in. The unique index refuses a key that is taken.
 func (tx *Tx) insertClaimed(ids []int64, rows []db.Row) error {
 	areInserted, err := tx.sql.InsertRows(sqlInsertClaimed, ids, rows, tx.now)
-	if err == nil && !areInserted {
+	if err != nil {
+		return err
+	}
+	if !areInserted {
 		return ErrIgnored
 	}
-	if err != nil || !tx.db.OnServer() {
-		return err
+	if !tx.db.OnServer() {
+		return nil
 	}
 	return tx.sql.Do(sqlNoteLateIDs, db.IDList(ids))
 }

@@ -125,10 +125,11 @@ func (d *DB) UpdatePlain(name string, fn func(*Plain) error) error {
 		}
 		wasSent, err = d.tryPlain(f, fn)
 	}
-	if wasSent {
-		backoff.note(err == nil)
+	if !wasSent {
+		return err
 	}
-	if wasSent && err != nil { // they may be the cause
+	backoff.note(err == nil)
+	if err != nil { // outdated facts may be the cause
 		d.plain.facts.CompareAndSwap(f, nil)
 	}
 	return err

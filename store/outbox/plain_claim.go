@@ -97,7 +97,9 @@ const sqlPlainlyClaimed = `SELECT ` + claimedColumns + `, nullif(wire_body, conv
 func (r ClaimRequest) MayBePlain() bool {
 	name := r.Scope.target
 	isOfOtherType := func(kind string) bool { return kind != name && r.TargetOf[kind] == name }
-	if !r.Scope.real || !IsOwnEffect(name) || r.TargetOf[name] != name || r.Scope.serves != nil || len(r.Void) > 0 {
+	isOwnTarget := r.Scope.real && IsOwnEffect(name) && r.TargetOf[name] == name
+	hasOtherWork := r.Scope.serves != nil || len(r.Void) > 0
+	if !isOwnTarget || hasOtherWork {
 		return false
 	}
 	for kind := range r.TargetOf {

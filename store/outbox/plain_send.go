@@ -188,8 +188,11 @@ func (p *Plain) Insert(all []PlainTicket, started func(key string, id int64)) er
 	if err := p.sql.DoRows(p.db.plainInsert, rows, len(rows)+len(keys), p.now, boot, bootMS, Synchronised(p.Tx)); err != nil {
 		return err
 	}
-	if err := p.sql.DoRows(sqlPlainLogAdded, logged, p.now, ticketSubjectPrefix); err != nil || len(keys) == 0 {
+	if err := p.sql.DoRows(sqlPlainLogAdded, logged, p.now, ticketSubjectPrefix); err != nil {
 		return err
+	}
+	if len(keys) == 0 {
+		return nil
 	}
 	return p.sql.Later(sqlPlainlyAdded, []any{db.TextList(keys)}, func(scan func(...any) error) error {
 		var key string

@@ -131,8 +131,11 @@ func (t *transition) bytes() int {
 // write commits transitions, in one transaction unless only some are plain work. errorOf tells whom its error concerns.
 func (e *Engine) write(all []*transition) error {
 	others, err := e.writePlainly(all)
-	if err != nil || len(others) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(others) == 0 {
+		return nil
 	}
 	return e.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) error { return e.writeIn(tx, others) })
 }
