@@ -49,6 +49,7 @@ var cases = []struct {
 	{name: "failures", run: testFailures},
 	{name: "swallowed error", run: testSwallowedError},
 	{name: "own commit or rollback", run: testOwnTransaction},
+	{name: "tenant", run: testTenant, needsServer: true},
 	{name: "signature", run: testSignature},
 	{name: "large body", run: testLargeBody},
 	{name: "lookup waits", run: testLookupWaits},

@@ -92,6 +92,16 @@ func testSwallowedError(t *testing.T, r *rig) {
 	r.wantWrites(t, "swallow", 0)
 }
 
+// The role has no privilege, and the path lacks comanda_calls.
+func testTenant(t *testing.T, r *rig) {
+	e2etest.Must(pglab.Ask(t.Context(), r.server.URL(), strings.ReplaceAll("CREATE ROLE @_tenant; GRANT @_tenant TO @", "@", r.name)))(t)
+	for key, setting := range map[string]string{"tenant-role": "ROLE " + r.name + "_tenant", "tenant-path": "search_path = nowhere"} {
+		r.app.call(key, object{"last": "SET LOCAL " + setting}).want(t, 200, "done", "")
+		r.app.lookUp(key).want(t, 200, "done", "")
+		r.wantWrites(t, key, 1)
+	}
+}
+
 // A function that ends the transaction itself writes at most once, and no response denies a write that stands.
 func testOwnTransaction(t *testing.T, r *rig) {
 	for _, c := range []struct {

@@ -155,7 +155,10 @@ export class Calls {
   }
 
   /** @type {(tx: Tx, call: Call, outcome: Row) => Promise<Row | undefined>} */
-  #finish = async (tx, call, outcome) => (await this.database.query(tx, sqlFinish, [outcome.state, outcome.response, call.key]))[0];
+  #finish = async (tx, call, outcome) => {
+    const query = this.database.queryAsPool ?? this.database.query;
+    return (await query.call(this.database, tx, sqlFinish, [outcome.state, outcome.response, call.key]))[0];
+  };
 
   /** @type {(tx: Tx, call: Call) => Promise<Row>} */
   #read = async (tx, call) => (await this.database.query(tx, sqlRead, [call.key]))[0];

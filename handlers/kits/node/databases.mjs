@@ -5,6 +5,8 @@
  * @property {string} outbox The table that takes tickets.
  * @property {<T>(work: (tx: Tx) => Promise<T>) => Promise<T>} transaction Commits if work resolves, and rolls back if it rejects or hangs.
  * @property {(tx: Tx, sql: string, values: unknown[]) => Promise<any[]>} query Returns a statement's rows. Its placeholders are $1, $2 and so on.
+ * @property {(tx: Tx, sql: string, values: unknown[]) => Promise<any[]>} [queryAsPool] Is query with the role and the search path with
+ * which the transaction began. The statement ends with a RETURNING clause, which it may extend.
  */
 
 /**
@@ -18,8 +20,34 @@
  * @property {(sql: string, values?: any[]) => Promise<{ rows: any[] }>} query
  */
 
-/** PostgreSQL then frees the key even if this process is frozen or cut off. */
-const endIdleTransaction = (/** @type {number} */ ms) => `SET LOCAL idle_in_transaction_session_timeout = ${Math.ceil(ms)}`;
+// A function may choose its tenant by SET LOCAL ROLE or SET LOCAL search_path. The kit stores the outcome with the values from before,
+// and then puts the function's back, for its deferred triggers. The two that are not in force wait in variables.
+const keepIdentity = `set_config('comanda.role', current_setting('role'), true) AS own_role,
+  set_config('comanda.search_path', '=' || current_setting('search_path'), true) AS own_path`;
+const keptRole = `coalesce(nullif(current_setting('comanda.role'), ''), current_setting('role'))`;
+const keptPath = `coalesce(substr(nullif(current_setting('comanda.search_path'), ''), 2), current_setting('search_path'))`;
+const sqlSwapIdentity = `SELECT set_config('role', kept_role, true) AS role, set_config('search_path', kept_path, true) AS path
+  FROM (SELECT ${keptRole} AS kept_role, ${keptPath} AS kept_path, ${keepIdentity} OFFSET 0) AS kept`;
+const andRestoreIdentity = `, set_config('role', ${keptRole}, true) AS role, set_config('search_path', ${keptPath}, true) AS path`;
+
+/** With the timeout, PostgreSQL frees the key even if this process is frozen or cut off. */
+const sqlSetUp = (/** @type {number} */ ms) =>
+  `SELECT set_config('idle_in_transaction_session_timeout', '${Math.ceil(ms)}', true) AS timeout, ${keepIdentity}`;
+
+/**
+ * @template Tx
+ * @param {Database<Tx>["query"]} query
+ * @returns {Pick<Database<Tx>, "query" | "queryAsPool">}
+ */
+function queriesOf(query) {
+  return {
+    query,
+    async queryAsPool(tx, sql, values) {
+      await query(tx, sqlSwapIdentity, []);
+      return query(tx, sql + andRestoreIdentity, values);
+    },
+  };
+}
 
 /**
  * For a Pool of the package pg.
@@ -30,7 +58,7 @@ const endIdleTransaction = (/** @type {number} */ ms) => `SET LOCAL idle_in_tran
 export function pgDatabase(pool, { outbox = "comanda.outbox", timeoutMs = 60_000 } = {}) {
   return {
     outbox,
-    query: async (tx, sql, values) => (await tx.query(sql, values)).rows,
+    ...queriesOf(async (/** @type {PgClient} */ tx, sql, values) => (await tx.query(sql, values)).rows),
     async transaction(work) {
       const client = await pool.connect();
       let isOpen = true;
@@ -49,7 +77,7 @@ export function pgDatabase(pool, { outbox = "comanda.outbox", timeoutMs = 60_000
         },
       });
       try {
-        const result = await Promise.race([client.query(`BEGIN; ${endIdleTransaction(timeoutMs)}`).then(() => work(tx)), lost]);
+        const result = await Promise.race([client.query(`BEGIN; ${sqlSetUp(timeoutMs)}`).then(() => work(tx)), lost]);
         isOpen = false;
         const { command } = await client.query("COMMIT");
         if (command !== "COMMIT") {
@@ -78,11 +106,11 @@ export function pgDatabase(pool, { outbox = "comanda.outbox", timeoutMs = 60_000
 export function prismaDatabase(prisma, { outbox = "comanda.outbox", timeoutMs = 60_000 } = {}) {
   return {
     outbox,
-    query: (/** @type {any} */ tx, sql, values) => tx.$queryRawUnsafe(sql, ...values),
+    ...queriesOf((/** @type {any} */ tx, sql, values) => tx.$queryRawUnsafe(sql, ...values)),
     transaction: (work) =>
       prisma.$transaction(
         async (/** @type {any} */ tx) => {
-          await tx.$executeRawUnsafe(endIdleTransaction(timeoutMs));
+          await tx.$queryRawUnsafe(sqlSetUp(timeoutMs));
           return work(tx);
         },
         { timeout: timeoutMs, maxWait: timeoutMs },

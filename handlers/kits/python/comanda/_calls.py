@@ -107,8 +107,9 @@ def _start(database: Database, call: Call) -> Row | None:
 
 
 def _finish(database: Database, call: Call, outcome: Row) -> Row | None:
-    rows = database.query(_FINISH, [*outcome, call.key])
-    return Row(*rows[0]) if rows else None
+    query = getattr(database, "query_as_pool", database.query)  # that method is optional
+    rows = query(_FINISH, [*outcome, call.key])
+    return Row(*rows[0][:2]) if rows else None
 
 
 def _read(database: Database, call: Call) -> Row:
