@@ -25,6 +25,7 @@ func init() {
 		if !strings.Contains(dsn, "hooked.db") {
 			return nil
 		}
+		_, _ = conn.ExecContext(context.Background(), `PRAGMA auto_vacuum = FULL`, nil) // it fails on a read-only connection
 		return errOf(conn.ExecContext(context.Background(), `PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA foreign_keys = OFF; PRAGMA cache_size = 9`, nil))
 	})
 }

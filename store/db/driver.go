@@ -23,7 +23,8 @@ func init() { sql.Register(DriverName, &sqlite.Driver{}) }
 // collations. A hook runs after the settings of the DSN, so those are made again.
 type sharedConnector struct {
 	driver.Connector
-	pragmas []string
+	pragmas  []string
+	mayWrite bool
 }
 
 func newSharedConnector(dsn string) (driver.Connector, error) {
@@ -33,8 +34,8 @@ func newSharedConnector(dsn string) (driver.Connector, error) {
 	}
 	_, query, _ := strings.Cut(dsn, "?")
 	settings, err := url.ParseQuery(query)
-	c := sharedConnector{Connector: connector}
-	for _, name := range []string{"busy_timeout", "journal_mode", "synchronous", "foreign_keys"} {
+	c := sharedConnector{Connector: connector, mayWrite: settings.Get("mode") != "ro"}
+	for _, name := range []string{"busy_timeout", "auto_vacuum", "journal_mode", "synchronous", "foreign_keys"} {
 		if value := settings.Get("_" + name); value != "" {
 			c.pragmas = append(c.pragmas, name+" = "+value)
 		}
@@ -57,10 +58,33 @@ func (c sharedConnector) Connect(ctx context.Context) (driver.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, pragma := range c.pragmas {
-		if _, err := conn.(driver.ExecerContext).ExecContext(ctx, "PRAGMA "+pragma, nil); err != nil {
-			return nil, errors.Join(fmt.Errorf("PRAGMA %s: %w", pragma, err), conn.Close())
-		}
+	if err := c.setAgain(ctx, conn.(sqlite.ExecQuerierContext)); err != nil {
+		return nil, errors.Join(err, conn.Close())
 	}
 	return conn, nil
+}
+
+func (c sharedConnector) setAgain(ctx context.Context, conn sqlite.ExecQuerierContext) error {
+	for _, pragma := range c.pragmas {
+		if _, err := conn.ExecContext(ctx, "PRAGMA "+pragma, nil); err != nil {
+			return fmt.Errorf("PRAGMA %s: %w", pragma, err)
+		}
+	}
+	if !c.mayWrite {
+		return nil
+	}
+	// auto_vacuum is stored in the file, where a hook can only change it to FULL. Setting it waits for the write lock, so this asks first.
+	rows, err := conn.QueryContext(ctx, `PRAGMA auto_vacuum`, nil)
+	if err != nil {
+		return err
+	}
+	mode := make([]driver.Value, 1)
+	if err := errors.Join(rows.Next(mode), rows.Close()); err != nil {
+		return err
+	}
+	const full = int64(1)
+	if mode[0] == full {
+		_, err = conn.ExecContext(ctx, `PRAGMA auto_vacuum = INCREMENTAL`, nil)
+	}
+	return err
 }
