@@ -13,6 +13,7 @@ import (
 	"comanda/relay/config"
 	"comanda/relay/node"
 	"comanda/schema/effect"
+	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/enqueue"
 	"comanda/store/outbox"
@@ -148,8 +149,10 @@ func (*Effect[P]) payloadType() reflect.Type { return reflect.TypeFor[P]() }
 // checkPayload lets a fraction be rounded, since a sender may print more digits than it means. A whole number may be an id.
 func (e *Effect[P]) checkPayload(text string) error {
 	if e.function != nil {
-		_, err := e.function.decodePayload([]byte(text))
-		return err
+		if _, err := e.function.decodePayload([]byte(text)); err != nil {
+			return workflow.MismatchError{Cause: err}
+		}
+		return nil
 	}
 	payload, err := decode[P]([]byte(text))
 	if err != nil {

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"comanda/e2e/comandatest"
 	"comanda/relay/queue"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
@@ -89,10 +91,10 @@ func TestDeployNeverGivesAFunctionAZero(t *testing.T) {
 }
 
 // waitingRun returns a closed database with one run that waits for its signal.
-func waitingRun(t *testing.T, w *queue.Workflow[struct{}, string]) (path string) {
+func waitingRun[I any](t *testing.T, w *queue.Workflow[I, string]) (path string) {
 	path = storetest.Path(t)
 	q := start(t, path, w)
-	must(w.Run(q, "1").Start(t.Context(), nil, struct{}{}, nil))
+	must(w.Run(q, "1").Start(t.Context(), nil, *new(I), nil))
 	testrun.Await(t, "the run to wait", func() bool {
 		return rows(t, path, `SELECT count(*) FROM run_steps WHERE step = 'consent'`) == "[[1]]"
 	})
@@ -147,4 +149,54 @@ func TestDiffChecksTheInputOfAChild(t *testing.T) {
 	path := waitingRun(t, parentOf(payment{"p1"}))
 	report := must(queue.Diff(t.Context(), queue.Config{Database: path, Tasks: []queue.Task{parentOf(longerPayment{})}}, 0))
 	wantText(t, report.String(), "would wait at ship; run 1: it has no member cents")
+}
+
+func loopOf[I any](next I) *queue.Workflow[*I, string] {
+	return queue.Define("w", func(f queue.Flow[*I]) queue.Handle[string] {
+		more := queue.Compute(f, "more", func(queue.Call[*I]) (bool, error) { return true, nil })
+		f.Again(more, queue.Compute(f, "next", func(queue.Call[*I]) (*I, error) { return &next, nil }))
+		return queue.Wait(f, consent, 0)
+	})
+}
+
+func TestDiffChecksTheNextInputOfALoop(t *testing.T) {
+	t.Parallel()
+	path := waitingRun(t, loopOf("page 2"))
+	report := must(queue.Diff(t.Context(), queue.Config{Database: path, Tasks: []queue.Task{loopOf(2)}}, 0))
+	wantText(t, report.String(), "would wait at the next run of its loop; run 1: the input: the JSON does not decode into *int")
+}
+
+// The payment comes when its run has been cancelled, and a deploy has changed the input's type.
+func TestLateSignalWaitsForAnUndoThatFits(t *testing.T) {
+	t.Parallel()
+	refunds := make(chan string, 1)
+	first, second := refunding[payment](refunds), refunding[longerPayment](refunds)
+	with := func(w queue.Task) comandatest.Options {
+		return comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{w}}}
+	}
+	box := comandatest.Open(t, with(first))
+	must(first.Run(box.Queue(), "1").Start(t.Context(), nil, payment{"p1"}, nil))
+	box.Drain()
+	must(first.Run(box.Queue(), "1").Cancel(t.Context(), nil))
+	box.Drain()
+	box.Stop()
+
+	box.Start(with(second))
+	run := second.Run(box.Queue(), "1")
+	must(run.Signal(t.Context(), nil, consent.Event("paid", "pay_1")))
+	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "it has no member cents")
+	box.Stop()
+
+	box.Start(with(first))
+	box.Advance(2 * time.Minute)
+	box.Require("1", "cancelled")
+	if len(refunds) != 1 {
+		t.Error("the payment is not refunded")
+	}
+}
+
+func refunding[I any](refunds chan<- string) *queue.Workflow[I, string] {
+	return queue.Define("w", func(f queue.Flow[I]) queue.Handle[string] {
+		return queue.Wait(f, consent, 0).Undo(func(_ queue.Call[I], id string) error { refunds <- id; return nil })
+	})
 }

@@ -257,8 +257,7 @@ func TestUnnamedHandleGivesNoZero(t *testing.T) {
 	box := comandatest.Open(t, comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{w}}})
 	run := w.Run(box.Queue(), "1")
 	must(run.Start(t.Context(), nil, struct{}{}, nil))
-	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "")
-	wantText(t, must(box.Queue().Ticket(t.Context(), box.Tickets("w.b")[0].Key)).Detail, "the result of step a, and its step does not name that handle")
+	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "the result of step a, and its step does not name that handle")
 	if got := must(queue.AwaitStep(t.Context(), run, first)); got != 5 {
 		t.Errorf("the first step has given %d", got)
 	}

@@ -166,7 +166,8 @@ func (r Run[I, O]) readAwaited(ctx context.Context, step string) (snapshot, erro
 // storyOfOutcome is the outline, or nothing for a run that goes on, or that has completed and needs no output.
 func (r Run[I, O]) storyOfOutcome(tx *outbox.Tx, run runs.Run) (runs.RunStory, error) {
 	needsNoOutput := run.State == workflow.Completed && isEmptyStruct[O]()
-	if !run.State.Ended() || needsNoOutput {
+	goesOn := !run.State.Ended() && run.WaitsFor == ""
+	if goesOn || needsNoOutput {
 		return runs.RunStory{Run: run}, nil
 	}
 	return outline(tx, run)

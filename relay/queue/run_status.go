@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -123,6 +124,16 @@ func (s snapshot) lacksStep(step string) bool {
 	return step != "" && len(steps) > 0 && !slices.ContainsFunc(steps, func(defined workflow.Step) bool { return defined.Name == step })
 }
 
+// detailOf says why the first unfinished ticket of a step is not done, or is "".
+func (s snapshot) detailOf(step string) string {
+	for _, ticket := range s.story.Steps {
+		if ticket.Step == step && ticket.Detail != "" {
+			return ticket.Detail
+		}
+	}
+	return ""
+}
+
 // storyReader reads as much of a run's story as its caller needs.
 type storyReader func(tx *outbox.Tx, run runs.Run) (runs.RunStory, error)
 
@@ -173,7 +184,7 @@ func readSnapshot(tx *outbox.Tx, key string, readStory storyReader) (s snapshot,
 	s.status.StaysDone = s.story.StaysDone()
 	if s.isAtRest {
 		s.status.WaitsFor = string(run.WaitsFor)
-		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, run.WaitsDetail)
+		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, cmp.Or(run.WaitsDetail, s.detailOf(run.WaitsStep)))
 	}
 	failure, err := runs.In(tx).RunFailure(s.story)
 	if failure != nil {

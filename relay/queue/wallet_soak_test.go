@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -36,11 +37,35 @@ func openAppDB(address string) *sql.DB {
 	return must(sql.Open("sqlite", address+"?_busy_timeout=60000&_journal_mode=WAL"))
 }
 
+// definedCheckout is wallets.checkout, built from functions.
+func definedCheckout(approved queue.Signal[bool]) *queue.Workflow[string, any] {
+	type call = queue.Call[string]
+	book := func(c call, tx *sql.Tx, cents, goods int) error {
+		return errOf(tx.ExecContext(c, `INSERT INTO app_books VALUES ($1, $2, $3, $4)`, c.Key, c.Input, cents, goods))
+	}
+	return queue.Define("defined", func(f queue.Flow[string]) queue.Handle[any] {
+		part := queue.ElementOf(queue.Compute(f, "parts", func(call) ([]int, error) { return []int{100, 200}, nil }))
+		queue.DoTx(f, "charge", func(c call, tx *sql.Tx) (int, error) { return part.Of(c), book(c, tx, -part.Of(c), 0) }).Options(*soon).
+			UndoTx(func(c call, tx *sql.Tx, cents int) error { return book(c, tx, cents, 0) }).UndoOptions(*soon).Each(part)
+		isApproved := queue.Wait(f, approved, 0).NeedsNoUndo()
+		checked := queue.Compute(f, "check", func(c call) (any, error) {
+			if !isApproved.Of(c) {
+				return nil, queue.ErrPermanent
+			}
+			return nil, nil
+		}, isApproved)
+		queue.DoTx(f, "take", func(c call, tx *sql.Tx) (int, error) { return 1, book(c, tx, 0, 1) }).Options(*soon).Pivot()
+		queue.Wait(f, queue.Signal[bool]("picked"), 0)
+		return checked
+	})
+}
+
 // playWalletProgram answers each line of its input, such as "approve 7", once it has done that.
 func playWalletProgram(t *testing.T) {
 	ctx := t.Context()
 	w := newWallets()
-	tasks := []queue.Task{w.checkout, w.gift}
+	defined := definedCheckout(w.approved)
+	tasks := []queue.Task{w.checkout, w.gift, defined}
 	q := open(t, queue.Config{Database: os.Getenv(soakDatabaseVar), AppDB: openAppDB(os.Getenv(soakAppVar)), Tasks: tasks})
 	q.Start()
 	fmt.Println("ok")
@@ -49,10 +74,7 @@ func playWalletProgram(t *testing.T) {
 		var n int
 		must(fmt.Sscan(in.Text(), &do, &n))
 		order := fmt.Sprint(n)
-		run := w.checkout.Run(q, order)
-		if n%3 == 0 {
-			run = w.gift.Run(q, order)
-		}
+		run := []*queue.Workflow[string, any]{w.gift, w.checkout, defined}[n%3].Run(q, order)
 		switch do {
 		case "buy":
 			must(run.Start(ctx, nil, order, nil))
@@ -98,6 +120,7 @@ type walletSoak struct {
 	isCancelled map[string]bool // by the operator
 	isExempt    map[string]bool // it had ended when a restore of the application changed its books
 	lostRows    int
+	wasRestored bool // comanda's database
 }
 
 func (s *walletSoak) start() {
@@ -213,6 +236,7 @@ func (s *walletSoak) restoreApp() {
 func (s *walletSoak) restoreComanda() {
 	s.kill()
 	s.restore(s.database)
+	s.wasRestored = true
 	s.start()
 	for _, line := range s.said {
 		s.tell(line)
@@ -255,6 +279,12 @@ func (s *walletSoak) operate() (allEnded bool) {
 			tryCommand(s.t, s.database, "runs", "cancel", id)
 		case r.WaitsFor == workflow.WaitsRestored, r.WaitsFor == workflow.WaitsIrreversible:
 			tryCommand(s.t, s.database, "runs", "continue", id)
+		case r.WaitsFor == workflow.WaitsInDoubt && r.WaitsStep == "check" && s.wasRestored: // the customer has declined, there too
+			ticket := regexp.MustCompile(`tickets resolve (\d+)`).FindStringSubmatch(command(s.t, s.database, "runs", "show", id))
+			if ticket != nil {
+				tryCommand(s.t, s.database, "tickets", "resolve", ticket[1], "--not-happened", "--reason", "declined")
+				tryCommand(s.t, s.database, "tickets", "retry", ticket[1])
+			}
 		case r.WaitsFor == workflow.WaitsChildFailed:
 			s.settleChild(r)
 		case r.State.Ended() && r.ParentID == 0:

@@ -11,7 +11,7 @@ import (
 
 // CallAhead is a step or an undo that an unfinished run may still send, with what is known of its payload so far.
 type CallAhead struct {
-	Step   string
+	Step   string // "" for the next run of its chain
 	Undo   bool
 	Effect string // or its child's workflow
 
@@ -35,15 +35,21 @@ func (r Record) CallsAhead(ctx context.Context) (all []CallAhead, err error) {
 	_, isPastPivot := p.pivotTicket(Done)
 	for _, s := range w.steps {
 		tickets := p.tickets[s.Name]
-		mayBeSent := !p.hasEnded(s) && (!r.RollingBack || slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Status == InFlight || t.Status == InDoubt }))
-		if s.Signal == "" && mayBeSent {
+		isOpen := slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Status == InFlight || t.Status == InDoubt })
+		mayHappen := !p.hasEnded(s) && (!r.RollingBack || isOpen || s.Signal != "") // a signal may come late
+		if s.Signal == "" && mayHappen {
 			all = append(all, p.callAhead(ctx, s, false))
 		}
 		lacksUndo := func(t Ticket) bool {
 			return t.hasHappened() && !p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}].hasHappened()
 		}
-		if s.Undo != "" && !isPastPivot && (mayBeSent || slices.ContainsFunc(tickets, lacksUndo)) {
+		if s.Undo != "" && !isPastPivot && (mayHappen || slices.ContainsFunc(tickets, lacksUndo)) {
 			all = append(all, p.callAhead(ctx, s, true))
+		}
+	}
+	if w.again != nil && !r.RollingBack && p.knowsAllOf(w.end, w.again) {
+		if input, _ := p.evaluate(ctx, w.end, w.again, MaxPayload); input != nil {
+			all = append(all, CallAhead{Effect: r.Definition.Name, Payloads: []string{encode(input)}})
 		}
 	}
 	return all, cmp.Or(ctx.Err(), p.loadErr)
@@ -80,20 +86,26 @@ func (p *planner) callAhead(ctx context.Context, s *step, isUndo bool) CallAhead
 			note("result", cmp.Or(p.loaded(t).Result, "null"))
 		}
 	}
-	isKnown := func(e *expression) bool {
-		return e == nil || !slices.ContainsFunc(s.ancestors, func(other *step) bool { return e.reads.Includes("steps", other.Name) && !p.hasEnded(other) })
+	if data, isKept := p.run.Signals[s.Signal]; isKept && s.Signal != "" {
+		note("result", data)
 	}
-	if !isKnown(s.each) {
+	if !p.knowsAllOf(s, s.each) {
 		return c
 	}
 	elements, _ := p.elements(ctx, s) // if an expression fails, the deploy is not the cause
 	for _, element := range elements {
 		note("item", encode(element))
 	}
-	if !isUndo && isKnown(s.payload) {
+	if !isUndo && p.knowsAllOf(s, s.payload) {
 		c.Payloads, _ = p.payloads(ctx, s, elements)
 	}
 	return c
+}
+
+// knowsAllOf reports whether all steps have ended that an expression of s reads. e may be nil.
+func (p *planner) knowsAllOf(s *step, e *expression) bool {
+	isAwaited := func(other *step) bool { return e.reads.Includes("steps", other.Name) && !p.hasEnded(other) }
+	return e == nil || !slices.ContainsFunc(s.ancestors, isAwaited)
 }
 
 // Carries reports whether the payload reads a member, which is run for $run. step is for the member steps.

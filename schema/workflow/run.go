@@ -214,7 +214,7 @@ type Wait struct {
 	Ref           // of the ticket or the step that is the cause; the zero value for the run's output
 	Detail string // jq's message, or the name of an effect
 
-	lacksMember bool // see isOfMember
+	lacksMember bool // see isOfMember and MismatchError
 }
 
 // WaitCause is the kind of a Wait. These words are stored, and shown by the API.

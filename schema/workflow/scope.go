@@ -140,6 +140,12 @@ func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any
 	return payload, nil
 }
 
+// MismatchError is one of Run.CheckPayload that a refresh or a deploy can cure, like an absent member.
+type MismatchError struct{ Cause error }
+
+func (e MismatchError) Error() string { return e.Cause.Error() }
+func (e MismatchError) Unwrap() error { return e.Cause }
+
 // checkPayload keeps a ticket from being added with a payload that can never be sent. Its run waits for a fixed expression instead.
 func (p *planner) checkPayload(t NewTicket) *Wait {
 	if p.run.CheckPayload == nil {
@@ -157,5 +163,5 @@ func (p *planner) checkPayload(t NewTicket) *Wait {
 	if !strings.HasPrefix(t.Payload, "{") {
 		detail += ". An expression such as {sku: .item} makes an object"
 	}
-	return &Wait{Cause: WaitsExpression, Ref: t.Ref, Detail: detail}
+	return &Wait{Cause: WaitsExpression, Ref: t.Ref, Detail: detail, lacksMember: errors.As(err, new(MismatchError))}
 }

@@ -1,6 +1,7 @@
 package diff
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,11 +83,19 @@ func (opt Options) refusal(name string, call workflow.CallAhead) string {
 		}
 	}
 	for _, payload := range call.Payloads {
-		if err := opt.CheckPayload(call.Effect, payload); err != nil {
+		if err := cmp.Or(opt.CheckPayload(call.Effect, payload), opt.checkInput(call.Effect, payload)); err != nil {
 			return err.Error()
 		}
 	}
 	return ""
+}
+
+// checkInput accepts anything for a name that is no workflow of functions.
+func (opt Options) checkInput(name, input string) error {
+	for _, needs := range opt.Functions[name] {
+		return needs[0].Check([]byte(input)) // each function reads the input first
+	}
+	return nil
 }
 
 // addStop keeps one reason for each function, since a message may differ in each run.

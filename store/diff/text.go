@@ -52,7 +52,7 @@ func (w Workflow) lines() []string {
 		lines = append(lines, "  the code of its functions can't be compared, and unfinished runs call the new code")
 	}
 	for _, stop := range w.Stops {
-		subject := stop.Step
+		subject := cmp.Or(stop.Step, "the next run of its loop")
 		if stop.Undo {
 			subject = "the undo of " + subject
 		}
