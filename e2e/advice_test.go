@@ -42,7 +42,7 @@ func sentences(t *testing.T, read func(path, text string)) {
 
 // tableKeys are the keys of comanda.toml that are no flags.
 func tableKeys(t *testing.T) map[string]bool {
-	keys, tag := map[string]bool{"managed": true}, regexp.MustCompile(`toml:"([a-z-]+)`)
+	keys, tag := map[string]bool{"managed": true, "effects": true}, regexp.MustCompile(`toml:"([a-z-]+)`) // those two have no field
 	sentences(t, func(_, text string) {
 		if m := tag.FindStringSubmatch(text); m != nil {
 			keys[m[1]] = true
@@ -65,6 +65,7 @@ func TestAdviceNamesRealSettings(t *testing.T) {
 	for name := range strings.FieldsSeq(`--help --help-all --version COMANDA_SYSEXITS COMANDA_LANG COMANDA_STOP_AT_EOF ` + othersFlags) {
 		known[name] = true
 	}
+	known["COMANDA_APP_SECRET"] = true // the kits read it
 	named := regexp.MustCompile(`(?:^|[^\w-])(--[a-z][a-z0-9-]*[a-z0-9]|COMANDA_[A-Z0-9_]*[A-Z0-9])\b`)
 	typed := regexp.MustCompile("(?:`|<code>)comanda ([a-z][a-z-]*)( [a-z][a-z-]*)?([^`<|]*)")
 	keys, written := tableKeys(t), regexp.MustCompile(`\b(?:write|give|give it|add|set|needs?|has|with) ([a-z][a-z-]*) = `)

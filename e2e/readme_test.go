@@ -44,9 +44,11 @@ func TestReadmeGoCompiles(t *testing.T) {
 	t.Parallel()
 	const surroundings = `package readme
 import ("context"; "database/sql"; "comanda/relay/queue")
-type Mail struct{}
-var mailer interface{ Send(context.Context, string, Mail) error }
-func example(ctx context.Context, db *sql.DB, id string, mail Mail) {
+type (Order struct{}; Charge struct{ ID string }; Parcel struct{})
+var carrier interface{ Ship(context.Context, string, string) (Parcel, error) }
+var chargeWallet func(queue.Call[Order], *sql.Tx) (Charge, error)
+var refundWallet func(queue.Call[Order], *sql.Tx, Charge) error
+func example(ctx context.Context, db *sql.DB, order Order) {
 `
 	code := surroundings + blockWith(t, readmePath, "queue.Open") + "}"
 	file := must(overlay.Add(t.TempDir(), "..", map[string]string{"e2e/readme/example.go": code}))(t)
