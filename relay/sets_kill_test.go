@@ -34,6 +34,7 @@ func dieBeforeSends(path string) error {
 	}
 	remote := relaytest.Remote(relaytest.NewGateway())
 	remote.Concurrency = relaytest.SetWorkers
+	remote.Template = &outbox.Request{} // without which PostgreSQL begins no send with its claim
 	var ready atomic.Int32
 	r := NewRunner(Options{Settings: config.Settings{DB: db, Holder: holder, Workers: 1,
 		Effects: config.Effects{"test": relaytest.Checker(func(string) error { return nil })},
