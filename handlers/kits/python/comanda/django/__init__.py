@@ -10,8 +10,8 @@ from django.views.decorators.csrf import csrf_exempt
 
 from .. import Comanda
 
-# A function may choose its tenant by SET LOCAL ROLE or SET LOCAL search_path. The kit stores the outcome with the values from before,
-# and then puts the function's back, for its deferred triggers. The two that are not in force wait in variables.
+# A function may choose its tenant by SET LOCAL ROLE or SET LOCAL search_path. The kit stores the outcome with the values from
+# before, and then puts the function's back, for its deferred triggers. The two that are not in force wait in variables.
 _KEEP_IDENTITY = """set_config('comanda.role', current_setting('role'), true),
   set_config('comanda.search_path', '=' || current_setting('search_path'), true)"""
 _KEPT_ROLE = "coalesce(nullif(current_setting('comanda.role'), ''), current_setting('role'))"
