@@ -124,10 +124,10 @@ func (s snapshot) lacksStep(step string) bool {
 	return step != "" && len(steps) > 0 && !slices.ContainsFunc(steps, func(defined workflow.Step) bool { return defined.Name == step })
 }
 
-// detailOf says why the first unfinished ticket of a step is not done, or is "".
-func (s snapshot) detailOf(step string) string {
+// detailOf says why the ticket at which a run waits is not done, or is "".
+func (s snapshot) detailOf(run runs.Run) string {
 	for _, ticket := range s.story.Steps {
-		if ticket.Step == step && ticket.Detail != "" {
+		if ticket.Ref == (workflow.Ref{Step: run.WaitsStep, Item: run.WaitsItem, Undo: run.WaitsUndo}) {
 			return ticket.Detail
 		}
 	}
@@ -184,7 +184,7 @@ func readSnapshot(tx *outbox.Tx, key string, readStory storyReader) (s snapshot,
 	s.status.StaysDone = s.story.StaysDone()
 	if s.isAtRest {
 		s.status.WaitsFor = string(run.WaitsFor)
-		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, cmp.Or(run.WaitsDetail, s.detailOf(run.WaitsStep)))
+		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, cmp.Or(run.WaitsDetail, s.detailOf(run)))
 	}
 	failure, err := runs.In(tx).RunFailure(s.story)
 	if failure != nil {
