@@ -2,6 +2,7 @@ package queue_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -16,18 +17,29 @@ type (
 	Charge struct{ ID string }
 	Parcel struct{ PaidBy string }
 
-	services struct{}
+	services struct{ refunds *[]string }
 )
 
-func (services) Charge(context.Context, string, int) (Charge, error) { return Charge{ID: "ch_1"}, nil }
+func (services) Charge(_ context.Context, _ string, cents int) (Charge, error) {
+	return Charge{ID: fmt.Sprint("ch_", cents)}, nil
+}
+
+func (s services) Refund(_ context.Context, _, charge string) error {
+	*s.refunds = append(*s.refunds, charge)
+	return nil
+}
 
 func (services) Ship(_ context.Context, _, charge string) (Parcel, error) {
+	if charge == "ch_13" {
+		return Parcel{}, queue.ErrPermanent
+	}
 	return Parcel{PaidBy: charge}, nil
 }
 
 func TestManualsLargeOrderNeedsAnApproval(t *testing.T) {
 	t.Parallel()
-	var gateway, carrier services
+	var refunds []string
+	gateway, carrier := services{&refunds}, services{}
 	w := queue.Define("order", func(f queue.Flow[Order]) queue.Handle[Parcel] {
 		isLarge := queue.Compute(f, "is-large", func(c queue.Call[Order]) (bool, error) { return c.Input.Cents > 10000, nil })
 		const reviewed queue.Signal[Review] = "reviewed"
@@ -39,7 +51,7 @@ func TestManualsLargeOrderNeedsAnApproval(t *testing.T) {
 				return Charge{}, queue.ErrPermanent
 			}
 			return gateway.Charge(c, c.Key, c.Input.Cents)
-		}, isLarge, review)
+		}, isLarge, review).Undo(func(c queue.Call[Order], paid Charge) error { return gateway.Refund(c, c.Key, paid.ID) })
 		return queue.Do(f, "ship", func(c queue.Call[Order]) (Parcel, error) { return carrier.Ship(c, c.Key, charge.Of(c).ID) }, charge)
 	})
 	source := strings.ReplaceAll(string(must(os.ReadFile("review_test.go"))), "\n\t\t", "\n")
@@ -51,7 +63,7 @@ func TestManualsLargeOrderNeedsAnApproval(t *testing.T) {
 	}
 
 	box := comandatest.Open(t, comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{w}, Strict: true}})
-	for key, cents := range map[string]int{"small": 100, "approved": 20000, "declined": 20000, "forgotten": 20000} {
+	for key, cents := range map[string]int{"small": 100, "unshipped": 13, "approved": 20000, "declined": 20000, "forgotten": 20000} {
 		must(w.Run(box.Queue(), key).Start(t.Context(), nil, Order{Cents: cents}, nil))
 	}
 	box.Drain()
@@ -60,5 +72,8 @@ func TestManualsLargeOrderNeedsAnApproval(t *testing.T) {
 	box.Advance(25 * time.Hour)
 	for key, state := range map[string]string{"small": "completed", "approved": "completed", "declined": "rolled_back", "forgotten": "rolled_back"} {
 		box.Require(key, state)
+	}
+	if fmt.Sprint(refunds) != "[ch_13]" {
+		t.Errorf("the refunds are %v, want that of the order which can't be shipped", refunds)
 	}
 }
