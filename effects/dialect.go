@@ -104,7 +104,7 @@ func (t *Target) weighVerdict(a *answer, key string, r outbox.Reply) (outbox.Rep
 	switch {
 	case is == "done" && a.ok(), is == "already done" && mayBeDoneBefore:
 		return withEvidence(r, outbox.Happened, receipt), true
-	case is == "pending" && decisive:
+	case is == "pending" && decisive, is == "blocked" && decisive:
 		return withEvidence(r, outbox.Accepted, receipt), true
 	case is == "failed" && decisive:
 		return withEvidence(r, outbox.Failed, receipt), true
@@ -164,11 +164,12 @@ func (t *Target) tellVerdict(a *answer, o outbox.Outgoing, f outbox.Finding) (ou
 		f.Dates.Made = verdict.At
 		f.Unreachable = is == "offline"
 		f.IsRejection = is == "rejected"
+		f.IsBlocked = is == "blocked"
 		f.IsUnchanged = is == "unchanged"
 	}
 	return f, true
 }
 
-var findings = map[string]outbox.LookupResult{"done": outbox.Found, "pending": outbox.FoundPending, "failed": outbox.FoundFailed,
+var findings = map[string]outbox.LookupResult{"done": outbox.Found, "pending": outbox.FoundPending, "blocked": outbox.FoundPending, "failed": outbox.FoundFailed,
 	"rejected": outbox.FoundFailed, "absent": outbox.Absent, "unchanged": outbox.Absent,
 	"not yet": outbox.CouldNotAsk, "offline": outbox.CouldNotAsk, "denied": outbox.CouldNotAsk}

@@ -52,4 +52,12 @@ func TestBuyerPaysAtTheFakeStripe(t *testing.T) {
 	if _, run := e2etest.Ask(t, "GET", ready.URL+"/api/runs?key=checkout:7", ""); !strings.Contains(run, `"status":"paid"`) {
 		t.Error(run)
 	}
+
+	phone := screen{"phone", 320, 640, "light", "es"}
+	b.lookLike(t, phone)
+	for _, path := range []string{"/runs", "/runs/1", "/runs?status=4o2"} {
+		b.must(t, chromedp.Navigate(ready.URL+path), chromedp.WaitReady("footer"))
+		b.until(t, "the output or the typo", `/status: paid|de 100 a 599/.test(document.querySelector("main").textContent)`)
+		b.looksRight(t, phone, path)
+	}
 }

@@ -3,6 +3,7 @@ package vendors
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 
@@ -30,6 +31,23 @@ func TestPaidOrderIsNotUnpaidWithoutItsStatus(t *testing.T) {
 	s.stripe.act(id, "pay")
 	s.comeBack(id)
 	s.awaitStatus(order, "unknown")
+}
+
+// The undo keeps its hour here, so no timeout calls the operator.
+func TestOperatorHearsAtOnceOfACancelledOrderThatWasPaid(t *testing.T) {
+	s := openDjangoShop(t, 1, `"stripe-checkout-expire",`, `"stripe-checkout-expire",`)
+	s.restart()
+	order, id := s.buy()
+	s.stripe.act(id, "pay")
+	run := s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order)
+	s.command("runs", "cancel", run)
+	s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ? AND waits_for = 'blocked'`, order)
+	if shown := s.command("runs", "show", run); !strings.Contains(shown, "must first be refunded at Stripe") {
+		t.Errorf("the operator is not told what to do:\n%s", shown)
+	}
+	s.stripe.act(id, "refund")
+	s.awaitStatus(order, "unpaid")
+	s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ? AND state = 'cancelled' AND waits_for = ''`, order)
 }
 
 // Every second buyer pays. All come back twice, and no webhook is sent.

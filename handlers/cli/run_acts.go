@@ -73,7 +73,7 @@ type runSupplyCmd struct {
 	ID     int64  `arg:"" name:"id" help:"The run's number."`
 	Step   string `arg:"" name:"step" help:"The step's name."`
 	Item   int    `env:"-" placeholder:"N" help:"The index of the element, from 0, if the step has each."`
-	Result string `env:"-" required:"" placeholder:"JSON" help:"The result, as later steps are to see it: the step's result expression is not applied. It can't be changed afterwards."`
+	Result string `env:"-" required:"" placeholder:"JSON" help:"The result, as later steps are to see it: the step's result expression is not applied. It can also replace a signal's data on which an expression has failed."`
 	fileFlag
 	jsonFlag
 }
@@ -92,7 +92,7 @@ func (c *runSignalCmd) Run(s *session) error {
 		return err
 	}
 	what := runs.RunAction{Do: runs.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data, Key: c.Key}
-	return s.actOnRuns(runview.Action{RunAction: what, IDs: []int64{id}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
+	return s.actOnRuns(runview.Action{RunAction: what, IDs: []int64{id}, IsByHand: true}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 
 func (c *runSignalCmd) runID(s *session) (int64, error) {
@@ -189,8 +189,8 @@ func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	if isBulk == (len(a.IDs) > 0) || (a.Restored && a.Filter.IsSet()) {
 		return settings.Usage(errors.New("choose the runs in one way: by their numbers, by --restored, or for cancel and refresh by a filter such as --workflow"))
 	}
-	if a.Previewed != "" && !isBulk {
-		return settings.Usage(errors.New("--previewed belongs to --restored, or to a filter"))
+	if a.Previewed != "" && len(a.IDs) == 1 {
+		return settings.Usage(errors.New("--previewed belongs to an act on several runs"))
 	}
 	a.Who = who()
 	do := a.Carry
@@ -216,6 +216,10 @@ func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	}
 	if preview && r.HasEffect() && a.Branched {
 		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs")
+	}
+	if preview && r.HasEffect() && a.Do == runs.RunCancel {
+		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs. " +
+			"With --yes instead, each stops wherever it stands by then, and its rollback may ask about the steps that stay done")
 	}
 	if preview && r.HasEffect() && isBulk {
 		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs, or add --yes for all that match by then")

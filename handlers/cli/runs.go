@@ -69,7 +69,7 @@ func (c *runListCmd) Run(s *session) error {
 		return err
 	}
 	runs, more := shop.Page(runs, c.Limit)
-	out := newStream(s, c.JSON, append(runHead(), "took", "error"), listedCells)
+	out := newStream(s, c.JSON, append(runHead(), "took", "error or output"), listedCells)
 	for _, r := range runs {
 		if err := out.add(r); err != nil {
 			return err
@@ -95,11 +95,11 @@ func runHead() []string {
 }
 
 func listedCells(r runview.Listed) []string {
-	var fault string
+	outcome := r.ShortOutput
 	if r.Fault != nil {
-		fault = r.Fault.String()
+		outcome = r.Fault.String()
 	}
-	return append(runCells(r.Run), (time.Duration(r.DurationMS) * time.Millisecond).String(), fault)
+	return append(runCells(r.Run), (time.Duration(r.DurationMS) * time.Millisecond).String(), outcome)
 }
 
 func runCells(r runs.Run) []string {

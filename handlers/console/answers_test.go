@@ -99,7 +99,7 @@ func TestHoldIsShownAndEnded(t *testing.T) {
 	s.get("/?try").wants(200, `id="headline">Ready`, "asked to wait until 2")
 	hold(time.Hour)
 	s.get("/?try").wants(200, `id="headline">The gateway asked us to wait until `)
-	s.get("/relay").wants(200, "Resume refund")
+	s.get("/relay").wants(200, "Try now")
 	s.do("POST", "/targets/refund", url.Values{"do": {"resume"}}).wants(303)
 	s.get("/?try").never("to wait")
 }

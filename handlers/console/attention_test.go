@@ -82,7 +82,7 @@ func TestFirstSentence(t *testing.T) {
 		return shop.In(tx).KeepRefused(shop.Refused{Problem: "invalid-order", OrderID: "ORD-5"})
 	})
 	const says = "2 customers have not got back MXN 4,308.00 + USD 0.10, 1 order waits for the warehouse and 1 order was refused"
-	first := s.get("/").wants(200, `id="headline">Needs your attention: `+says, "<title>(5) ", "data-needs>5<", "Sold MXN")
+	first := s.get("/").wants(200, `id="headline">Needs your attention: `+says, "<title>(6) ", "data-needs>6<", "Sold MXN")
 	first.body, _, _ = strings.Cut(first.body, `id="lesson"`) // which explains tickets
 	first.never("ticket")
 	s.get("/attention").wants(200, "The warehouse says that it is out of stock", "out_of_stock", "2 × B", "The gateway says that the balance is too low").never("ticket")
@@ -92,7 +92,7 @@ func TestFirstSentence(t *testing.T) {
 	s.lang = "en"
 	s.submit("/relay", url.Values{"do": {"pause"}}).wants(200, "Everything is paused now.")
 	s.get("/").wants(200, `id="headline">Everything is paused: `+says)
-	if p := s.do("GET", "/rail", nil, func(r *http.Request) { r.Header.Set("HX-Request", "true") }); p.header.Get("Comanda-Needs") != "6" {
+	if p := s.do("GET", "/rail", nil, func(r *http.Request) { r.Header.Set("HX-Request", "true") }); p.header.Get("Comanda-Needs") != "7" {
 		t.Errorf("a refresh brings the count %q", p.header.Get("Comanda-Needs"))
 	}
 	s.get("/attention").press("/relay", "do", "resume").wants(200, "Everything is running again.")

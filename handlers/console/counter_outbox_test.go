@@ -83,7 +83,7 @@ func TestFailingEffectGetsACardAmongMany(t *testing.T) {
 	for i := range home.MostEffects {
 		s.addOfType(fmt.Sprint("a", i))
 	}
-	s.get("/").wants(200, "<bdi>user.created</bdi>", "Need you1")
+	s.get("/").wants(200, "<bdi>user.created</bdi>", "Dead letter1")
 }
 
 func TestStoredEffectTypeIsMadeVisible(t *testing.T) {

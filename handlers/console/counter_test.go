@@ -188,7 +188,7 @@ func TestFirstPageOfAnOutbox(t *testing.T) {
 	s.addOwn("user-70")
 	s.addOwn("<b>user</b>")
 	s.get("/").hasMenu("/ /rail /trends /attention").
-		wants(200, "user.created", "Pending2", "Done0", "Need you1", `href="/trend?name=user.created"`, `action="/search"`).
+		wants(200, "user.created", "Pending2", "Done0", "Dead letter1", `href="/trend?name=user.created"`, `action="/search"`).
 		lacks("Send the first order", "refunds and deliveries", "SIMULATED", `class="find"`, `id="hour"`)
 	s.get("/attention").wants(200, "does not know what the ticket names", "no such user").lacks("payment or article")
 

@@ -27,7 +27,7 @@ func TestRejectedUndoIsToldAsSuch(t *testing.T) {
 	f.get("/").wants(200, "is stuck")
 	f.get("/runs").wants(200, `class="urgent"`, "needs a person", "<b>undo of reserve</b>")
 	f.get(path).wants(200, `id="fault"><b>undo of reserve</b>`, "</span> done</span>", "undo of <b>reserve</b>")
-	f.get("/runs?workflow=checkout&since=1h").wants(200, path, "/runs/matching")
+	f.get("/runs?state=rolling_back&since=1h").wants(200, path, "/runs/matching")
 	f.get("/runs/matching?workflow=checkout&since=then&do=cancel").wants(422)
 	f.get("/runs?since=then").wants(400, "such as 15m")
 	for _, search := range []string{"/runs", "/search"} {

@@ -79,7 +79,7 @@ func TestDiscardSaysWhatIsCompensated(t *testing.T) {
 		hasPivot, isOptional bool
 		page, ending         string
 	}{
-		{false, false, "This rolls back 1 run. Will be undone: reserve, charge.", "; it rolls back 1 run; to be compensated: reserve, charge; done, and not compensated: print"},
+		{false, false, "This rolls back 1 run. Will be undone: reserve, charge.", "; it rolls back 1 run; to be compensated: reserve, charge; done, and not compensated: print; a rollback may first wait for your decision about: print"},
 		{true, false, "past its pivot: print.", "; nothing is compensated in a run that is past its pivot: print; done, and not compensated: reserve, charge"},
 		{false, true, `value="discard"`, ""},
 	} {

@@ -326,7 +326,7 @@ func TestRunsThatNeedAPersonCountOnce(t *testing.T) {
 	f.leaveInDoubt("mail.send")
 	f.says(run, "to say whether the step “mail” has happened", "Open ticket 2")
 	f.says("/", "1 ticket").lacks("can't go on").hasBadge("1")
-	f.says("/attention", "1 run waits for a ticket", `href="/runs/1"`, `value="resolve"`).lacks(`value="discard"`)
+	f.says("/attention", "1 run waits for such a ticket", "/runs?cause=in_doubt", `href="/runs/1"`, `value="resolve"`).lacks(`value="discard"`)
 
 	other := f.start("checkout", `{}`, "cart-1")
 	f.succeed("seat.reserve", "")
@@ -417,7 +417,7 @@ func TestRestoredRunsGoOnTogether(t *testing.T) {
 	f.restore()
 	f.says("/attention", "202 runs wait after a restore", "Continue all", "/runs?waiting=restored")
 	f.says(single, "because the database was restored").press(single+"/act", "do", "continue").wants(200, "The run goes on.")
-	f.says("/runs/restored?do=cancel", "This rolls back 200 runs.", "may be rolled back: 1.")
+	f.says("/runs/restored?do=cancel", "This rolls back 201 runs.")
 	question := f.says("/runs").open("Continue all").wants(200, "Continue 201 runs")
 
 	late := f.start("checkout", `{}`, "cart-late")
@@ -566,7 +566,6 @@ func TestRunsThatMatchAreCancelledTogether(t *testing.T) {
 	f.says("/runs").lacks("Cancel these runs")
 	f.submit("/runs/matching", url.Values{"do": {"cancel"}, "previewed": {"1"}}).wants(400)
 	list := f.says("/runs?workflow=checkout")
-	list.wants(200, "Refresh these runs")
 	question := list.open("Cancel these runs…").wants(200, "Cancel 2 runs?")
 	late := f.start("checkout", `{}`, "cart-late")
 	question.press("/runs/matching?workflow=checkout").wants(200, "2 runs")

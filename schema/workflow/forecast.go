@@ -37,8 +37,11 @@ func (rp *Replayer) ForecastRefresh(ctx context.Context, todays *Workflow, recor
 			failing = append(failing, name)
 		}
 	}
-	if err != nil || len(failing) == 0 {
+	if err != nil {
 		return refreshed, nil, err
+	}
+	if len(failing) == 0 {
+		return refreshed, nil, nil
 	}
 	kept, err := rp.Forecast(ctx, record)
 	slices.SortFunc(failing, todays.definition.CompareParts)

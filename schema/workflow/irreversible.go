@@ -53,6 +53,12 @@ func (d Definition) StepsBeside(name string) []Step {
 	})
 }
 
+// MayHoldRollback reports whether a rollback may ask an operator about a step that is done. That of a child may hide a pivot.
+func (d Definition) MayHoldRollback(s Step) bool {
+	staysDone := !s.Optional && s.Undo == "" && s.Acts()
+	return s.Workflow != "" || (staysDone && !d.PrecedesPivot(s.Name))
+}
+
 // IrreversibleTickets lists those tickets of some steps about which the rollback of a step beside them asks.
 func (d Definition) IrreversibleTickets(steps []Step, run Run) (all []Ref) {
 	p := planner{run: run}

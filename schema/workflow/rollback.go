@@ -104,6 +104,9 @@ func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bo
 		case undo.needsPerson():
 			p.waitForTicket(undo)
 			hasEnded = false
+		case undo.IsBlocked:
+			p.wait(Wait{Cause: WaitsBlocked, Ref: undo.Ref})
+			hasEnded = false
 		default:
 			hasEnded = false
 		}

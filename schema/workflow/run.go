@@ -101,6 +101,7 @@ type Ticket struct {
 
 	Acknowledged bool // an operator has seen it done, and has cancelled the run or continued its rollback
 	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it
+	IsBlocked    bool // its service can't finish it until an operator acts there
 	IsStale      bool // a refresh has changed the expression of its payload
 	IsLost       bool // it was done, and counts as Discarded since an operator has confirmed the loss of its row
 	Elements     int  // of a ticket that a rerun has kept: how many its step had in the earlier run
@@ -244,6 +245,7 @@ const (
 	WaitsLateSuccess WaitCause = "late_success"       // a step that a rerun has not kept has turned out done in the earlier run: likewise
 
 	WaitsStalled       WaitCause = "stalled"       // a stopped run has awaited a step for an hour: wait on, or resolve the ticket
+	WaitsBlocked       WaitCause = "blocked"       // the service of an undo needs an operator: act there, and the run goes on by itself
 	WaitsUncompensated WaitCause = "uncompensated" // the run has ended, and steps stay done: put them right by hand, and dismiss it
 )
 

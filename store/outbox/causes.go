@@ -179,6 +179,7 @@ const (
 	CauseNoGateway    CauseCode = "no_gateway"    // for a refund that may not be simulated
 	CausePerhapsSent  CauseCode = "perhaps_sent"  // by the original of a restored file
 	CauseStillPending CauseCode = "still_pending" // at the target; after: how long
+	CauseBlocked      CauseCode = "blocked"       // pending until a person acts at the target; kind: polled, or given_up in review
 	CauseUnknown      CauseCode = "unknown"       // whether it happened; kind
 	CauseMadeBefore   CauseCode = "made_before"   // says the target, and perhaps not by us
 	CauseGarbledList  CauseCode = "garbled_list"  // the gateway's list of refunds can't be understood

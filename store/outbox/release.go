@@ -254,7 +254,7 @@ func (tx *Tx) releaseAll(all []release) error {
 // asksWhatHappened reports whether a ticket in review waits for an operator to resolve a send in doubt. At-least-once
 // delivery gives no ticket such a cause.
 func (c Cause) asksWhatHappened() bool {
-	return slices.Contains([]CauseCode{CauseUnknown, CausePerhapsSent, CauseMadeBefore, CauseStillPending}, c.Code)
+	return slices.Contains([]CauseCode{CauseUnknown, CausePerhapsSent, CauseMadeBefore, CauseStillPending, CauseBlocked}, c.Code)
 }
 
 // cautionKinds are the kinds of CauseUnknown in which only doubt keeps a ticket back. In the others its retry budget is

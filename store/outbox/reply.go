@@ -87,8 +87,9 @@ type Verdict struct {
 // Verdicts are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
 // words that only the gateway itself has, so it holds with a 404 too. "already done" is "done" that holds with a 4xx too.
 // "unchanged" is "absent" by the very object that the request would have changed. "denied" counts as a 403.
+// "blocked" is a lookup's "pending" that only a person can end, at the target.
 var Verdicts = []string{"done", "pending", "failed", "rejected", "refused", "not yet", "offline", "unknown", "unclear", "ask", "absent",
-	"already done", "unchanged", "denied"}
+	"already done", "unchanged", "denied", "blocked"}
 
 // LookupResult is the finding of a look-up: whether the target knows a key.
 type LookupResult string
@@ -120,6 +121,7 @@ type Finding struct {
 	Caveats []Caveat // of Found: as in Reply
 
 	IsRejection bool // of FoundFailed: the settings call it a rejection
+	IsBlocked   bool // of FoundPending: the target can't finish it until a person acts there
 	IsUnchanged bool // of Absent: the target has shown the object, so the lookup's address is right
 
 	caused string // as in Reply

@@ -111,6 +111,9 @@ func (t Target) HeldLong(now int64) bool {
 	return (heldLately && t.HoldUntil-since > long) || (t.busyLately(now) && now-since > long)
 }
 
+// IsPausedByAnswer reports whether the target has refused the credential. It is resumed as soon as it lets a probe in.
+func (t Target) IsPausedByAnswer() bool { return t.Paused != nil && !t.pausedByOperator() }
+
 // Cautious reports whether other tickets wait for longer than usual, because each probe may leave a send that only a person
 // can clear up. ResumeTarget then lets the next one go.
 func (t Target) Cautious() bool { return t.cautious && t.OfflineSince != nil && t.Paused == nil }

@@ -1,11 +1,8 @@
 package runs
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"strings"
-	"unicode/utf8"
 
 	"comanda/schema/workflow"
 	"comanda/store/db"
@@ -18,7 +15,7 @@ const (
 	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has failed
 	RunEnd      = "end"      // after a rollback's question, a failed child or a departure: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's definition
-	RunSupply   = "supply"   // a result that is missing, or that of a failed child
+	RunSupply   = "supply"   // a result that is missing, that of a failed child, or new data for a signal
 	RunSignal   = "signal"   // to a step that waits for it, or will
 	RunDismiss  = "dismiss"  // an ended run whose steps stay done, so that it no longer needs a person
 )
@@ -42,8 +39,8 @@ type RunAction struct {
 	// Of RunCancel: what Tx.DoneSteps has returned for the person's preview. The act is refused if more is done by now. With nil,
 	// the person has seen nothing, so the run asks and alerts as after a cancellation by a ticket.
 	DoneSteps []string
-	// Of RunCancel for several runs: the time of its preview in Unix milliseconds, or 0. A step that was done since then counts
-	// as done after the cancellation.
+	// Of RunCancel for several runs: the time of its preview in Unix milliseconds, or 0. The rollback asks about no step that was
+	// done by then. A later one counts as done after the cancellation.
 	PreviewedAt int64
 
 	// Of RunRefresh. It may be nil. After its Forecast, a run that today's expressions would stop is refused, unless DespiteError.
@@ -68,6 +65,7 @@ type RunConflict struct {
 
 	RerunKey string           // of the rerun that stands in the way, or ""
 	Misfit   *workflow.Misfit // with DoesNotFit
+	Step     string           // that has used the data which a supply would change, or ""
 }
 
 // The codes that callers tell apart.
@@ -92,7 +90,8 @@ var runRefusals = map[string]string{
 	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
 	Unchanged:        "has today's definition already: fix the workflow in the settings, and start comanda with them",
 	DoesNotFit:       "keeps its old definition",
-	"not_missing":    "has no such step that is done and lacks its result",
+	"not_missing":    "has no such step that is done and lacks its result, and no such signal whose data has failed an expression",
+	"data_used":      "has already used a part of this signal's data that yours would change, so keep that part as it is",
 	"unknown_signal": "has no step that waits for a signal with this name",
 	"second_signal":  "has this signal already",
 	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
@@ -106,6 +105,9 @@ func (c *RunConflict) Error() string {
 	text := fmt.Sprintf("run %d %s", c.Run, runRefusals[c.Code])
 	if c.Misfit != nil {
 		text += ": " + c.Misfit.String()
+	}
+	if c.Step != "" {
+		text += " (see the step " + c.Step + ")"
 	}
 	if c.RerunKey != "" {
 		text += fmt.Sprintf(" (the rerun has the key %q)", c.RerunKey)
@@ -144,13 +146,13 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 		id = r.ID
 	}
 	if a.Do == RunCancel && a.ByFilter {
-		isSpared, err := tx.spareIfPastPivot(r, a)
+		r.IsSpared, err = tx.isSpared(r, a)
 		if err != nil {
 			return r, err
 		}
-		if isSpared {
-			r.IsSpared = true
-			return r, nil
+		if r.IsSpared {
+			r.EndsChain, err = tx.endChain(r, a.Who)
+			return r, err
 		}
 	}
 	refusal, err := tx.refusalOf(r, a)
@@ -162,7 +164,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 	}
 	mark := tx.markSeen
 	if a.InBulk {
-		mark = tx.markUnseen
+		mark = tx.markInBulk
 	}
 	if err := mark(r, a); err != nil {
 		return r, err
@@ -191,7 +193,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 		err = tx.refreshIfItFits(r, a)
 	case RunSupply:
 		code = outbox.LogRunSupplied
-		err = tx.supply(id, a)
+		err = tx.supply(r, a)
 	case RunSignal:
 		code = outbox.LogRunSignalled
 		detail = a.Signal
@@ -241,40 +243,6 @@ func (r Run) mayContinue() bool {
 	mayPlanAgain := r.WaitsFor == workflow.WaitsCrashes || r.WaitsFor == workflow.WaitsMemory
 	asks := r.awaitsDecision() || r.waitsAsRerun() || r.WaitsFor == workflow.WaitsChildFailed || r.WaitsFor == workflow.WaitsLostRow
 	return r.held || asks || mayPlanAgain
-}
-
-const (
-	isTheStep      = `run_id = $1 AND step = $2 AND undo = 0 AND item = $3`
-	sqlLacksResult = `SELECT 1 FROM ` + withTickets + ` WHERE ` + isTheStep + ` AND result IS NULL AND (` + hasHappened + ` OR ` + isUndecidedChild + `)`
-	sqlSupply      = `UPDATE run_steps SET result = $4 WHERE ` + isTheStep
-)
-
-func (tx *Tx) refusalOfSupply(r Run, a RunAction) (string, error) {
-	lacks, err := tx.sql.Find(sqlLacksResult, []any{r.ID, a.Step, a.Item}, new(int64))
-	if err != nil {
-		return "", err
-	}
-	if !lacks {
-		return "not_missing", nil
-	}
-	return "", nil
-}
-
-func (tx *Tx) supply(id int64, a RunAction) error {
-	var result bytes.Buffer
-	if err := json.Compact(&result, []byte(a.Result)); err != nil {
-		return db.Refuse(`a result must be JSON, such as {"id": "r-17"} or null: %s`, err)
-	}
-	if !utf8.Valid(result.Bytes()) || result.Len() > workflow.MaxResult {
-		return db.Refuse("a result must be JSON in UTF-8, of at most %d KiB", workflow.MaxResult>>10)
-	}
-	if err := tx.sql.Do(sqlSupply, id, a.Step, a.Item, result.String()); err != nil {
-		return err
-	}
-	if err := tx.decideOnChild(id, workflow.Ref{Step: a.Step, Item: a.Item}, workflow.Done); err != nil {
-		return err
-	}
-	return tx.sql.Do(sqlReplan, id)
 }
 
 const (

@@ -238,10 +238,10 @@ const (
 	sqlEndChain     = requestCancel + `, cancelled_by = '` + keptForOperator + `' WHERE id = $1 AND ` + MayBeCancelled + ` AND ` + isPastPivot
 )
 
-// spareIfPastPivot lets a run finish that a cancellation by filter finds past its pivot, and ends its chain. The descendants of such
-// a run are spared too, since it can't finish without them, unless the filter names their own workflow.
-func (tx *Tx) spareIfPastPivot(r Run, a RunAction) (isSpared bool, err error) {
-	if r.State != workflow.Running || r.Cancelled {
+// isSpared reports whether a cancellation by filter lets a run finish, since that is past its pivot. The descendants of such a run
+// are spared too, since it can't finish without them, unless the filter names their own workflow.
+func (tx *Tx) isSpared(r Run, a RunAction) (bool, error) {
+	if !r.GoesForward() {
 		return false, nil
 	}
 	ancestors, err := tx.lineage(r.ParentID)
@@ -254,34 +254,27 @@ func (tx *Tx) spareIfPastPivot(r Run, a RunAction) (isSpared bool, err error) {
 			ids = append(ids, ancestor.ID)
 		}
 	}
-	isSpared, err = tx.sql.Find(sqlAnyPastPivot, []any{db.IDList(ids)}, new(int64))
+	return tx.sql.Find(sqlAnyPastPivot, []any{db.IDList(ids)}, new(int64))
+}
+
+// endChain has the next run start cancelled, if r is past its own pivot. It reports whether that changes anything.
+func (tx *Tx) endChain(r Run, who string) (bool, error) {
+	definition, err := tx.WorkflowDefinition(r.digest)
 	if err != nil {
 		return false, err
 	}
-	if !isSpared {
-		return false, nil
-	}
-	return true, tx.endChain(r, a.Who)
-}
-
-// endChain has the next run start cancelled, if r is past its own pivot.
-func (tx *Tx) endChain(r Run, who string) error {
-	definition, err := tx.WorkflowDefinition(r.digest)
-	if err != nil {
-		return err
-	}
 	if definition.Again == "" {
-		return nil
+		return false, nil
 	}
 	ended, err := tx.sql.Exec(sqlEndChain, r.ID)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if ended == 0 {
-		return nil
+		return false, nil
 	}
 	outbox.MadeDue(tx.outbox)
-	return outbox.LogAs(tx.outbox, who, outbox.LogRunCancelled, "run "+decimal(r.ID), "it finishes, and its chain ends")
+	return true, outbox.LogAs(tx.outbox, who, outbox.LogRunCancelled, "run "+decimal(r.ID), "it finishes, and its chain ends")
 }
 
 // A run goes on between the preview of its cancellation and the confirmation. So the confirmation lists the steps that the preview

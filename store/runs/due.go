@@ -260,6 +260,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		room -= ticketBytes + len(t.Result) + len(t.Element)
 		t.Status = facts.forPlanner()
 		t.Child = facts.child
+		t.IsBlocked = facts.cause == string(outbox.CauseBlocked)
 		t.IsLost = facts.txRow == rowLost
 		d.Run.Tickets = append(d.Run.Tickets, t)
 		d.ticketIDs[t.Ref] = ticketID

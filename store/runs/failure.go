@@ -197,12 +197,18 @@ var (
 		workflow.WaitsRestored, workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused, workflow.WaitsMissingResult,
 		workflow.WaitsExpression, workflow.WaitsMemory, workflow.WaitsCrashes, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 		workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChild, workflow.WaitsChildFailed,
-		workflow.WaitsTreeLimit, workflow.WaitsStalled, workflow.WaitsUncompensated,
+		workflow.WaitsTreeLimit, workflow.WaitsStalled, workflow.WaitsBlocked, workflow.WaitsUncompensated,
 		workflow.WaitsDefinition, workflow.WaitsLateSuccess,
 	}
 	openStepCauses = []string{"paused", "offline", "backoff", "pending", "signal", "delay", "child_running", "in_flight", "unsent"}
-	wholeRunCauses = []string{"rejected", "discarded", "timeout", "fail_when", "cancelled", "deadline", "dropped", "queued", "planning"}
+	wholeRunCauses = []string{"rejected", "discarded", "timeout", "fail_when", "cancelled", "deadline", "dropped", "queued", "planning", CauseOldDefinition}
 )
+
+// CauseOldDefinition is a position that a run with Run.OldDefinition has beside its others.
+const CauseOldDefinition = "old_definition"
+
+// unqueued stands for RunFilter.Unqueued in the place of a cause.
+const unqueued = "-"
 
 // RunCauses lists every cause of a RunPosition.
 func RunCauses() (all []string) {
@@ -237,6 +243,7 @@ const (
 
 	sqlPositions = `SELECT id, waits_step, waits_undo = 1, waits_for FROM runs WHERE id` + inList + `
 	UNION SELECT id, failed_step, FALSE, ` + wholeRunCause + ` FROM runs WHERE id` + inList + `
+	UNION SELECT id, '', FALSE, '` + CauseOldDefinition + `' FROM runs AS r WHERE id` + inList + ` AND ended_at IS NULL AND ` + hasOldDefinition + `
 	UNION SELECT s.run_id, s.step, s.undo = 1, ` + openCauseHead + `$2` + openCauseTail + `
 		FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND ` + isOpenStep
 
@@ -246,6 +253,8 @@ const (
 	WHEN waits_for <> '' AND $8 IN ('', waits_step) AND $9 IN ('', waits_for) THEN TRUE
 	WHEN $8 IN ('', failed_step) AND ($9 = '' OR $9 = ` + wholeRunCause + `) THEN TRUE
 	WHEN ended_at IS NOT NULL THEN FALSE
+	WHEN $9 = '` + unqueued + `' THEN queue_place + 0 <= 0
+	WHEN $9 = '` + CauseOldDefinition + `' THEN $8 = '' AND (SELECT ` + hasOldDefinition + ` FROM runs AS r WHERE r.id = runs.id)
 	ELSE (SELECT 1 FROM ` + withTickets + ` WHERE s.run_id = runs.id AND $8 IN ('', s.step) AND ` + isOpenStep + `
 		AND $9 IN ('', ` + openCauseHead + `$10` + openCauseTail + `) LIMIT 1) IS NOT NULL END`
 )

@@ -144,6 +144,22 @@ func (tx *Tx) CountQueuedRuns() (map[string]QueuedRuns, error) {
 	return all, err
 }
 
+// Only the beginning of an output is read, since a list shows no more.
+const sqlOutputs = `SELECT id, substr(output, 1, 2000) FROM runs WHERE id` + inList + ` AND output IS NOT NULL AND output <> ''`
+
+// OutputBeginnings reads the first 2,000 characters of the outputs of some runs, by id.
+func (tx *Tx) OutputBeginnings(ids []int64) (map[int64]string, error) {
+	outputs := map[int64]string{}
+	err := tx.sql.Each(sqlOutputs, []any{db.IDList(ids)}, func(scan func(...any) error) error {
+		var id int64
+		var output string
+		err := scan(&id, &output)
+		outputs[id] = output
+		return err
+	})
+	return outputs, err
+}
+
 // hasOldDefinition is for a row r of runs. A workflow that was removed has no newer one, and an upgrade alone makes none.
 const hasOldDefinition = `coalesce((SELECT w.digest <> r.digest AND w.digest <> (SELECT d.settings_digest FROM workflow_definitions AS d
 	WHERE d.digest = r.digest) FROM workflows AS w WHERE w.name = r.workflow AND w.removed = 0), FALSE)`

@@ -45,6 +45,12 @@ func (tx *Tx) KeepStepResults(all ...StepResult) error {
 	return nil
 }
 
+// ReplanRunOf has the run of a step's ticket planned again, although that ticket has not ended.
+func (tx *Tx) ReplanRunOf(ticket int64) error {
+	outbox.MadeDue(tx.outbox)
+	return tx.sql.Do(sqlRunIsDue, ticket)
+}
+
 // The mark stays, since runs keep their definitions.
 const sqlMarkTrimming = `UPDATE targets SET trims_results = 1 WHERE name = $1 AND trims_results = 0`
 
@@ -80,7 +86,7 @@ func (tx *Tx) storeVerdicts(r PlannedRun) error {
 }
 
 // A run within the limits can have gigabytes of results. So only a few small ones come with its tickets, which spares an ordinary
-// run a second read. The others are read in pages. A result is never replaced, so the pages need not share a transaction.
+// run a second read. The others are read in pages. Only a signal's one result can be replaced, so the pages need not share a transaction.
 
 // valueChoice says which tickets are read with their results and elements.
 type valueChoice struct {

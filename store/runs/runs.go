@@ -28,8 +28,9 @@ type Run struct {
 	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
 	// CancelledBy is "ticket", "deadline", "parent" or "restore" if one of those has cancelled it, and "exclusive" if it was dropped.
 	CancelledBy string `json:"cancelled_by,omitempty"`
-	// IsSpared is set only by ActOnRun: a cancellation has left the run alone, since it is past its pivot.
-	IsSpared bool `json:"-"`
+	// These two are set only by ActOnRun: a cancellation has left the run alone, since it is past its pivot, and has ended its chain.
+	IsSpared  bool `json:"-"`
+	EndsChain bool `json:"-"`
 
 	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
 	WaitsFor    workflow.WaitCause `json:"waits_for"`
@@ -161,6 +162,9 @@ func (tx *Tx) runByKey(key string) (Run, error) {
 // chainKey is the key of the first run of its chain.
 func (r Run) chainKey() string { return cmp.Or(r.FirstKey, r.Key) }
 
+// GoesForward reports whether a run is unfinished, and nothing has stopped it.
+func (r Run) GoesForward() bool { return r.State == workflow.Running && !r.Cancelled }
+
 // isClosed reports whether a run is never planned again.
 func (r Run) isClosed() bool { return r.State == workflow.Completed || r.State == workflow.Failed }
 
@@ -174,6 +178,7 @@ type RunFilter struct {
 	AggregateID string
 	Waiting     bool               // only those that need a person
 	WaitsFor    workflow.WaitCause // only those that need one for this cause
+	Unqueued    bool               // only those that don't wait for their turn; a step or a cause overrules it
 	Before      int64              // only ids below this one; 0 means from the newest on
 	Limit       int
 
@@ -217,6 +222,9 @@ func (tx *Tx) runsOfAnyStatus(f RunFilter) ([]Run, error) {
 	bounds, err := tx.rangeOf(f)
 	if err != nil {
 		return nil, err
+	}
+	if f.Unqueued && f.Step == "" && f.Cause == "" {
+		f.Cause = unqueued
 	}
 	if f.WaitsFor == "" && slices.Contains(operatorCauses, workflow.WaitCause(f.Cause)) { // that has an index
 		f.WaitsFor = workflow.WaitCause(f.Cause)

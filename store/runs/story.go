@@ -27,6 +27,7 @@ type RunStory struct {
 	KeptSignals   []string // the names of those that no step has taken yet
 	OpenSignals   []string // the names of those that an operator can send now
 	DeadSignals   []int64  // the first tickets of those that wait for an operator, since no step takes them
+	Replaceable   []string // the signal steps whose data RunSupply can replace
 	AwaitsCatchUp bool     // no timeout or deadline fires until then
 
 	// PivotIsUnreached says that a pivot's ticket is claimed or its child has started, and yet nothing of it can have happened.
@@ -63,6 +64,8 @@ type RunStep struct {
 	Child    workflow.Outcome
 	KeptFrom int64 // the earlier run in which it was done or skipped; otherwise 0
 	LacksRow bool  // it is done, and its row is missing in comanda_tx_results
+
+	Acknowledged bool // see workflow.Ticket
 }
 
 const (
@@ -78,7 +81,7 @@ const (
 	NOT ` + isChosen + ` AND ` + resultBytes + ` > 0, coalesce(outbox.attempts, 0),
 	CASE WHEN outbox.status = 'pending' AND due_at > $4 AND ` + outbox.NotHeldBack + ` THEN due_at
 		WHEN s.ticket_id IS NULL THEN coalesce((SELECT t.due_at FROM run_timers AS t WHERE t.run_id = s.run_id AND t.step = s.step), 0) ELSE 0 END, s.verdict, coalesce(s.child_id, 0),
-	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, coalesce(s.kept_from, 0), ` + factColumns + `
+	CASE WHEN outbox.status <> 'done' THEN outbox.detail ELSE '' END, coalesce(s.kept_from, 0), s.acknowledged = 1, ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 )
 
@@ -145,6 +148,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	err = tx.sql.Together(
 		func() (err error) { s.PivotIsUnreached, s.PivotIsPresumed, err = tx.openPivotOf(s); return err },
 		func() (err error) { s.OpenSignals, err = tx.openSignals(s); return err },
+		func() (err error) { s.Replaceable, err = tx.replaceableSignals(s.Run); return err },
 		func() (err error) { s.Ends, err = tx.endTicketsOf(s); return err },
 		func() (err error) { s.Signals, err = tx.sentSignals(s); return err })
 	return s, err
@@ -187,7 +191,7 @@ func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 func scanStep(scan func(...any) error, s *RunStep) error {
 	var facts ticketFacts
 	err := scan(append([]any{&s.Step, &s.Item, &s.Undo, &s.TicketID, &s.Result, &s.Unread, &s.Attempts, &s.DueAt, (*string)(&s.Verdict), &s.ChildID, &s.Detail,
-		&s.KeptFrom}, facts.fields()...)...)
+		&s.KeptFrom, &s.Acknowledged}, facts.fields()...)...)
 	s.Status = facts.forPlanner()
 	s.Child = facts.child
 	s.LacksRow = facts.txRow == rowMissing

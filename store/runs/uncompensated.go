@@ -15,7 +15,9 @@ const (
 	// later, so there the time counts too.
 	endedAfterTicket = `coalesce((SELECT outbox.processed_at >= c.not_before
 		AND (outbox.ended_seq > c.seq /*SQLite*/ /*PostgreSQL OR outbox.processed_at > c.created_at*/) FROM outbox AS c WHERE c.id = $2), FALSE)`
-	endedAfterPreview = `coalesce(outbox.processed_at > nullif(CAST($3 AS BIGINT), 0), FALSE)`
+	// A child's ticket is done from the child's start.
+	stepEndedAt       = `coalesce((SELECT ended_at FROM runs WHERE id = s.child_id), (SELECT processed_at FROM outbox WHERE id = s.ticket_id))`
+	endedAfterPreview = `coalesce(` + stepEndedAt + ` > nullif(CAST($3 AS BIGINT), 0), FALSE)`
 	// An unfinished child is cancelled too, and then answers for its own steps.
 	markDoneBefore = markKnown + ` AND pivot = 0 AND (s.child || '' IN ('running', 'waiting')
 		OR (SELECT ` + hasHappened + ` AND NOT ` + endedAfterTicket + ` AND NOT ` + endedAfterPreview + `
@@ -86,9 +88,18 @@ const sqlAlertForChild = `UPDATE runs SET version = version + 1, waits_for = '` 
 	WHERE id = (SELECT child_id FROM run_steps WHERE ` + isTheStep + `) AND state || '' = 'failed' AND waits_for = ''
 		AND (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + isDoneStep + ` LIMIT 1) IS NOT NULL`
 
-// markUnseen is markSeen for an act on several runs. A child that has failed past its pivot has left the question to its parent, and
-// must ask by itself if that was answered in bulk.
-func (tx *Tx) markUnseen(r Run, a RunAction) error {
+const sqlAcknowledgePreviewed = sqlAcknowledge + ` AND coalesce(` + stepEndedAt + `, 0) <= CAST($2 AS BIGINT)`
+
+// markInBulk is markSeen for an act on several runs. The preview of a cancellation has named the steps that were done by then. A child
+// that has failed past its pivot has left the question to its parent, and must ask by itself if that was answered in bulk.
+func (tx *Tx) markInBulk(r Run, a RunAction) error {
+	if a.Do == RunCancel && a.PreviewedAt != 0 && r.GoesForward() {
+		tree, err := tx.unfinishedTree(r)
+		if err != nil {
+			return err
+		}
+		return tx.sql.Do(sqlAcknowledgePreviewed, db.IDList(tree), a.PreviewedAt)
+	}
 	if a.Do != RunContinue || r.WaitsFor != workflow.WaitsChildFailed {
 		return nil
 	}
@@ -99,7 +110,7 @@ func (tx *Tx) markUnseen(r Run, a RunAction) error {
 func (tx *Tx) markSeen(r Run, a RunAction) error {
 	isAnswer := a.Do == RunContinue || a.Do == RunEnd
 	switch {
-	case a.DoneSteps != nil && r.State == workflow.Running && !r.Cancelled:
+	case a.DoneSteps != nil && r.GoesForward():
 		tree, err := tx.unfinishedTree(r)
 		if err != nil {
 			return err

@@ -191,14 +191,14 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 }
 
 // By outbox_dead and outbox_review.
-const sqlStuckOrders = `SELECT count(DISTINCT CASE WHEN NOT ` + isAsked + ` THEN aggregate_id END), count(*)
+const sqlCountStuck = `SELECT count(CASE WHEN NOT ` + isAsked + ` THEN 1 END), count(*)
 	FROM (SELECT aggregate_id FROM outbox WHERE status = 'dead' AND NOT ` + runs.IsHandledRejection + `
 		UNION ALL SELECT aggregate_id FROM outbox WHERE status = 'review' LIMIT $1) AS stuck`
 
-// StuckOrders counts the orders with a ticket that is dead or in review, and no open question. partial means that there may be more.
-func (tx *Tx) StuckOrders() (n int64, partial bool, err error) {
+// CountStuck counts the tickets that are dead or in review, unless their order has an open question. partial means that there may be more.
+func (tx *Tx) CountStuck() (n int64, partial bool, err error) {
 	var read int64
-	_, err = tx.sql.Find(sqlStuckOrders, []any{MostOpen + 1}, &n, &read)
+	_, err = tx.sql.Find(sqlCountStuck, []any{MostOpen + 1}, &n, &read)
 	return n, read > MostOpen, err
 }
 

@@ -1,6 +1,7 @@
 package compensation
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,12 +12,6 @@ import (
 	"comanda/store/runs"
 )
 
-// A summary reads no further run once it has reached either bound.
-const (
-	mostRuns    = 200
-	mostTickets = 10_000
-)
-
 // Summary adds up the forecasts of the runs that an act stops. It is zero for an act that stops none.
 type Summary struct {
 	RolledBack int    `json:"rolled_back"` // runs
@@ -25,6 +20,9 @@ type Summary struct {
 
 	// NeverSent has the steps that a cancellation withdraws or does not begin. Their outcome is Withdrawn.
 	NeverSent []Step `json:"never_sent,omitempty"`
+
+	// MayAsk has the steps without an undo about which a rollback may ask an operator before it compensates the others.
+	MayAsk []Step `json:"may_ask,omitempty"`
 
 	OnEnd []string `json:"on_end,omitempty"` // the effects and workflows that get a ticket once the stopped runs have ended
 }
@@ -37,29 +35,58 @@ type Step struct {
 	Runs     int     `json:"runs"`
 }
 
-// OfRun is the summary of cancelling one run.
+// OfRun is the summary of rolling one run back.
 func OfRun(story runs.RunStory) (s Summary) {
-	s.addRun(story)
-	return s
+	s.addRun(story, false)
+	return s.finished()
 }
 
-// OfTree is OfRun with the other runs that the cancellation stops.
-func OfTree(tx *outbox.Tx, story runs.RunStory) (Summary, error) {
-	if len(relatives(story)) == 0 {
-		return OfRun(story), nil
+// OfTree is OfRun with the other runs that a cancellation stops. isConfirmed says that the operator confirms the done steps.
+func OfTree(tx *outbox.Tx, story runs.RunStory, isConfirmed bool) (s Summary, err error) {
+	if len(relatives(story, false)) > 0 {
+		return OfCancel(tx, story.ID, isConfirmed)
 	}
-	return OfCancel(tx, []int64{story.ID})
+	s.addRun(story, isConfirmed && story.GoesForward())
+	return s.finished(), nil
 }
 
-// OfCancel is the summary of cancelling some runs, and of what that does to their trees.
-func OfCancel(tx *outbox.Tx, runs []int64) (s Summary, err error) {
-	err = s.examine(tx, runs, s.addRun)
-	return s, err
+// OfCancel is OfTree for a run's id.
+func OfCancel(tx *outbox.Tx, run int64, isConfirmed bool) (s Summary, err error) {
+	err = s.examine(tx, []int64{run}, cancelling(isConfirmed))
+	return s.finished(), err
+}
+
+func cancelling(isConfirmed bool) adder {
+	return func(s *Summary, story runs.RunStory) []reached {
+		return s.addRun(story, isConfirmed && story.GoesForward())
+	}
+}
+
+// OfPreview is the summary of cancelling several runs. Its confirmation vouches for every step that stays done, so it leaves no run
+// unexamined. It reads them in short transactions.
+func OfPreview(ctx context.Context, database *outbox.DB, runIDs []int64) (s Summary, err error) {
+	queue := newQueue(runIDs)
+	for len(queue.waiting) > 0 {
+		var part Summary
+		var read int
+		var found []reached
+		err := database.View(ctx, func(tx *outbox.Tx) (err error) {
+			part = Summary{}
+			read, found, err = part.addSome(tx, queue.waiting, cancelling(true))
+			return err
+		})
+		if err != nil {
+			return Summary{}, err
+		}
+		s.merge(part)
+		queue.advance(read, found)
+	}
+	return s.finished(), nil
 }
 
 // OfDismissal names the steps that the first of some ended runs have left done.
 func OfDismissal(tx *outbox.Tx, runIDs []int64) (s Summary, err error) {
-	err = s.examine(tx, runIDs, func(story runs.RunStory) []reached {
+	err = s.examine(tx, runIDs, func(s *Summary, story runs.RunStory) []reached {
 		for _, name := range story.StaysDone() {
 			s.Steps = counted(s.Steps, story.Workflow, name, Stays)
 		}
@@ -94,71 +121,9 @@ func OfDiscard(tx *outbox.Tx, keys map[int64]string) (s Summary, err error) {
 		runIDs = append(runIDs, run.ID)
 	}
 	isDiscarded := func(t runs.RunStep) bool { return keys[t.TicketID] != "" }
-	err = s.examine(tx, runIDs, func(story runs.RunStory) []reached { return s.addDiscard(story, isDiscarded) })
+	err = s.examine(tx, runIDs, func(s *Summary, story runs.RunStory) []reached { return s.addDiscard(story, isDiscarded) })
 	s.NeverSent = nil // it would name the discarded steps themselves
-	return s, err
-}
-
-// reached is a run that an act reaches, directly or through its tree.
-type reached struct {
-	run         int64
-	isStopped   bool  // by its parent
-	isEnding    bool  // with isStopped: without a rollback
-	failedChild int64 // whose rollback rejects its step
-}
-
-// relatives are the unfinished children of a run that stops, and the parent of one that rolls back.
-func relatives(story runs.RunStory) (all []reached) {
-	compensates := rollsBack(story)
-	if story.ParentID != 0 && compensates {
-		all = append(all, reached{run: story.ParentID, failedChild: story.ID})
-	}
-	for _, t := range story.Steps {
-		if t.Child == workflow.ChildRuns || t.Child == workflow.ChildWaits {
-			all = append(all, reached{run: t.ChildID, isStopped: true, isEnding: !compensates})
-		}
-	}
-	return all
-}
-
-// examine calls add for each run within the bounds, follows the relatives that it returns, and counts the others.
-func (s *Summary) examine(tx *outbox.Tx, runIDs []int64, add func(runs.RunStory) []reached) error {
-	var all []reached
-	isListed := map[int64]bool{}
-	list := func(more ...reached) {
-		for _, r := range more {
-			if !isListed[r.run] {
-				isListed[r.run] = true
-				all = append(all, r)
-			}
-		}
-	}
-	for _, id := range runIDs {
-		list(reached{run: id})
-	}
-	ticketsRead := 0
-	for i := 0; i < len(all); i++ {
-		if i == mostRuns || ticketsRead >= mostTickets {
-			s.Unexamined += len(all) - i
-			break
-		}
-		r := all[i]
-		story, err := runs.In(tx).RunOutline(r.run)
-		if err != nil {
-			return fmt.Errorf("read run %d: %w", r.run, err)
-		}
-		ticketsRead += len(story.Steps)
-		switch {
-		case r.isStopped:
-			story.Cancelled = story.Cancelled || r.isEnding
-			list(s.addChild(story)...)
-		case r.failedChild != 0:
-			list(s.addRejection(story, r.failedChild)...)
-		default:
-			list(add(story)...)
-		}
-	}
-	return nil
+	return s.finished(), err
 }
 
 // addRejection is for the parent of a child that rolls back.
@@ -188,11 +153,10 @@ func (s *Summary) addDiscard(story runs.RunStory, isLost func(runs.RunStep) bool
 		}
 	}
 	failsRun := slices.ContainsFunc(story.Definition.Steps, func(step workflow.Step) bool { return losesTicket[step.Name] && !step.Optional })
-	goesForward := story.State == workflow.Running && !story.Cancelled
-	if failsRun && goesForward && story.Definition.HasUndo() {
-		return s.addRun(story)
+	if failsRun && story.GoesForward() && story.Definition.HasUndo() {
+		return s.addRun(story, false)
 	}
-	if failsRun && goesForward {
+	if failsRun && story.GoesForward() {
 		s.addOnEnd(story)
 	}
 	for _, name := range slices.Sorted(maps.Keys(losesUndo)) {
@@ -202,12 +166,12 @@ func (s *Summary) addDiscard(story runs.RunStory, isLost func(runs.RunStep) bool
 }
 
 // addChild is for a run whose parent stops. One that has reached its pivot goes on, unless the parent ends without a rollback.
-func (s *Summary) addChild(story runs.RunStory) []reached {
+func (s *Summary) addChild(story runs.RunStory, isConfirmed bool) []reached {
 	hasReachedPivot := DonePivot(story) != "" || openPivot(story) != ""
 	if hasReachedPivot && !story.Cancelled {
-		return s.addOutcomes(story)
+		return s.addOutcomes(story, false)
 	}
-	return s.addRun(story)
+	return s.addRun(story, isConfirmed)
 }
 
 func (s *Summary) addOnEnd(story runs.RunStory) {
@@ -216,15 +180,15 @@ func (s *Summary) addOnEnd(story runs.RunStory) {
 	}
 }
 
-func (s *Summary) addRun(story runs.RunStory) []reached {
+func (s *Summary) addRun(story runs.RunStory, isConfirmed bool) []reached {
 	s.addOnEnd(story)
 	for _, name := range NeverSent(story) {
 		s.NeverSent = counted(s.NeverSent, story.Workflow, name, Withdrawn)
 	}
-	return s.addOutcomes(story)
+	return s.addOutcomes(story, isConfirmed)
 }
 
-func (s *Summary) addOutcomes(story runs.RunStory) []reached {
+func (s *Summary) addOutcomes(story runs.RunStory, isConfirmed bool) []reached {
 	if rollsBack(story) {
 		s.RolledBack++
 	}
@@ -236,16 +200,70 @@ func (s *Summary) addOutcomes(story runs.RunStory) []reached {
 			}
 		}
 	}
-	return relatives(story)
+	for _, step := range story.Definition.Steps {
+		if outcome := unconfirmedOutcome(story, step, isConfirmed); outcome != "" {
+			s.MayAsk = counted(s.MayAsk, story.Workflow, step.Name, outcome)
+		}
+	}
+	return relatives(story, isConfirmed)
+}
+
+// unconfirmedOutcome is Stays or StaysIfDone for a step about which a rollback may ask, and otherwise "".
+func unconfirmedOutcome(story runs.RunStory, step workflow.Step, isConfirmed bool) (outcome Outcome) {
+	concernsRollback := rollsBack(story) || story.ParentID != 0
+	isOwnPivot := step.Pivot && story.ParentID == 0 // it ends the rollback
+	if !concernsRollback || isOwnPivot || !story.Definition.MayHoldRollback(step) {
+		return ""
+	}
+	for _, t := range story.Steps {
+		if t.Step != step.Name || t.Undo || t.Acknowledged {
+			continue
+		}
+		isDone := t.Status == workflow.Done || t.Status == workflow.DoneLate || t.Child == workflow.ChildLeftSteps || t.Child == workflow.ChildFailed
+		isOpenRequest := t.Child == "" && (t.Status == workflow.InFlight || t.Status == workflow.InDoubt)
+		switch {
+		case isDone && !isConfirmed:
+			return Stays
+		case isOpenRequest:
+			outcome = StaysIfDone
+		}
+	}
+	return outcome
+}
+
+// finished drops MayAsk if nothing is to be compensated.
+func (s Summary) finished() Summary {
+	if !slices.ContainsFunc(s.Steps, func(step Step) bool { return step.Outcome == Undone || step.Outcome == UndoneIfDone }) {
+		s.MayAsk = nil
+	}
+	return s
+}
+
+func (s *Summary) merge(other Summary) {
+	s.RolledBack += other.RolledBack
+	s.Steps = added(s.Steps, other.Steps...)
+	s.NeverSent = added(s.NeverSent, other.NeverSent...)
+	s.MayAsk = added(s.MayAsk, other.MayAsk...)
+	for _, name := range other.OnEnd {
+		if !slices.Contains(s.OnEnd, name) {
+			s.OnEnd = append(s.OnEnd, name)
+		}
+	}
 }
 
 // counted adds one run to a step's count.
 func counted(steps []Step, workflowName, name string, outcome Outcome) []Step {
-	for i, step := range steps {
-		if step.Workflow == workflowName && step.Name == name && step.Outcome == outcome {
-			steps[i].Runs++
-			return steps
+	return added(steps, Step{Workflow: workflowName, Name: name, Outcome: outcome, Runs: 1})
+}
+
+func added(steps []Step, more ...Step) []Step {
+	for _, one := range more {
+		i := slices.IndexFunc(steps, func(s Step) bool { return s.Workflow == one.Workflow && s.Name == one.Name && s.Outcome == one.Outcome })
+		if i < 0 {
+			steps = append(steps, one)
+			continue
 		}
+		steps[i].Runs += one.Runs
 	}
-	return append(steps, Step{Workflow: workflowName, Name: name, Outcome: outcome, Runs: 1})
+	return steps
 }

@@ -6,18 +6,32 @@ import (
 	"strings"
 )
 
-// mostNamed is how many steps a text names for one outcome.
+// mostNamed is how many steps a text names for one outcome. It names all that stay done, since a confirmation vouches for those.
 const mostNamed = 10
 
 // Names lists the steps with an outcome, as in "reserve ×3, charge", or is "".
 func (s Summary) Names(outcome Outcome) string {
-	steps := slices.Concat(s.Steps, s.NeverSent)
-	hasSeveralWorkflows := slices.ContainsFunc(steps, func(step Step) bool { return step.Workflow != steps[0].Workflow })
-	var names []string
+	names := s.names(slices.DeleteFunc(slices.Concat(s.Steps, s.NeverSent), func(step Step) bool { return step.Outcome != outcome }))
+	if len(names) > mostNamed && outcome != Stays {
+		names = append(names[:mostNamed], fmt.Sprintf("… (+%d)", len(names)-mostNamed))
+	}
+	return strings.Join(names, ", ")
+}
+
+// MayAskNames is Names for MayAsk.
+func (s Summary) MayAskNames() string {
+	var steps []Step
+	for _, step := range s.MayAsk {
+		step.Outcome = ""
+		steps = added(steps, step)
+	}
+	return strings.Join(s.names(steps), ", ")
+}
+
+func (s Summary) names(steps []Step) (names []string) {
+	all := slices.Concat(s.Steps, s.NeverSent, s.MayAsk)
+	hasSeveralWorkflows := slices.ContainsFunc(all, func(step Step) bool { return step.Workflow != all[0].Workflow })
 	for _, step := range steps {
-		if step.Outcome != outcome {
-			continue
-		}
 		name := step.Name
 		if hasSeveralWorkflows {
 			name = step.Workflow + "/" + name
@@ -27,10 +41,7 @@ func (s Summary) Names(outcome Outcome) string {
 		}
 		names = append(names, name)
 	}
-	if len(names) > mostNamed {
-		names = append(names[:mostNamed], fmt.Sprintf("… (+%d)", len(names)-mostNamed))
-	}
-	return strings.Join(names, ", ")
+	return names
 }
 
 var labels = map[Outcome]string{
@@ -55,6 +66,9 @@ func (s Summary) Clauses() (all []string) {
 		if names != "" {
 			all = append(all, labels[outcome]+": "+names)
 		}
+	}
+	if len(s.MayAsk) > 0 {
+		all = append(all, "a rollback may first wait for your decision about: "+s.MayAskNames())
 	}
 	if len(s.OnEnd) > 0 {
 		all = append(all, "on-end then sends: "+strings.Join(s.OnEnd, ", "))

@@ -3,7 +3,6 @@ package runview
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -40,7 +39,10 @@ type Action struct {
 	// IgnoreLaterRuns has a refresh by filter also take the runs of Report.LeftOut.
 	IgnoreLaterRuns bool
 
-	// Previewed is the mark of a preview with Restored or Filter, or "" for whichever runs match now.
+	// IsByHand has a signal refused if an expression would fail on its data. A program's signal may be money, so it is always taken.
+	IsByHand bool
+
+	// Previewed is the mark of a preview, or "" for whichever runs match now.
 	Previewed string
 
 	previewedAt   int64 // in Unix milliseconds; the time of the act if it has no preview
@@ -71,26 +73,36 @@ func (a Action) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	var compensated compensation.Summary
-	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
-		compensated, err = a.compensationOf(tx, all)
-		return err
-	})
+	compensated, err := a.previewCompensation(ctx, db, all)
 	if err != nil {
 		return Report{}, err
 	}
 	r := a.report(all, compensated, true)
-	if a.Restored {
-		r.Previewed = markOf(allowedIDs(all))
-	}
-	if a.Filter.IsSet() {
-		r.Previewed = a.coverageOf(all).String()
-	}
+	r.Previewed = a.coverageOf(all).String()
 	return r, nil
 }
 
-// forecast runs today's expressions for a refresh, which its transactions must not.
+func (a Action) previewCompensation(ctx context.Context, db *store.DB, all []One) (s compensation.Summary, err error) {
+	if a.Do == runs.RunCancel {
+		return compensation.OfPreview(ctx, db.DB, allowedIDs(all))
+	}
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+		s, err = a.compensationOf(tx, all)
+		return err
+	})
+	return s, err
+}
+
+// forecast runs the expressions that an act depends on, which its transactions must not.
 func (a Action) forecast(ctx context.Context, db *store.DB, chosen []One) error {
+	givesData := a.Do == runs.RunSupply || (a.Do == runs.RunSignal && a.IsByHand)
+	if givesData && len(chosen) == 1 && a.Limits == nil { // a limited login may do neither, and the error may quote data
+		err := runs.CheckData(ctx, db.DB, chosen[0].ID, a.RunAction)
+		if errors.As(err, new(*runs.DataError)) {
+			return acts.Problem(err.Error())
+		}
+		return err
+	}
 	if a.Do != runs.RunRefresh {
 		return nil
 	}
@@ -125,12 +137,14 @@ func (a Action) try(ctx context.Context, db *store.DB, chosen []One) (all []One,
 	return all, nil
 }
 
+// compensationOf takes a cancellation only once that is done, and for one run.
 func (a Action) compensationOf(tx *outbox.Tx, all []One) (compensation.Summary, error) {
-	switch a.Do {
-	case runs.RunCancel:
-		return compensation.OfCancel(tx, allowedIDs(all))
-	case runs.RunDismiss:
-		return compensation.OfDismissal(tx, allowedIDs(all))
+	ids := allowedIDs(all)
+	switch {
+	case a.Do == runs.RunCancel && len(ids) == 1:
+		return compensation.OfCancel(tx, ids[0], false)
+	case a.Do == runs.RunDismiss:
+		return compensation.OfDismissal(tx, ids)
 	}
 	return compensation.Summary{}, nil
 }
@@ -207,20 +221,10 @@ func (a Action) asPreviewed(ctx context.Context, db *store.DB, chosen []One) ([]
 	if err != nil {
 		return nil, err
 	}
-	if a.Previewed != markOf(allowedIDs(tried)) {
+	if a.coverageOf(tried).digest != readCoverage(a.Previewed).digest {
 		return nil, ErrNotAsPreviewed
 	}
 	return tried, nil
-}
-
-// markOf is the number of some runs and a hash of their ids. The newest id would not do, since an older ticket can start its
-// run later. Nor would the number alone, since one run may leave while another joins.
-func markOf(runs []int64) string {
-	hash := sha256.New()
-	for _, id := range runs {
-		fmt.Fprintln(hash, id)
-	}
-	return fmt.Sprintf("%d.%x", len(runs), hash.Sum(nil)[:8])
 }
 
 // choose returns the runs of the act, oldest first. Of those that are named, it knows only the ids.
@@ -372,7 +376,7 @@ func (a Action) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 	}
 	a.ByFilter = a.Filter.IsSet()
 	a.ByWorkflow = a.Filter.Workflow != ""
-	a.InBulk = len(a.IDs) != 1
+	a.InBulk = len(a.IDs) != 1 || a.Previewed != ""
 	if a.Previewed != "" {
 		a.RunAction.PreviewedAt = a.previewedAt
 	}
@@ -393,7 +397,7 @@ func (a Action) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 	case err != nil:
 		return One{}, err
 	}
-	one.isPastPivot = after.IsSpared
+	one.isPastPivot, one.endsChain = after.IsSpared, after.EndsChain
 	if a.Do == runs.RunRefresh {
 		one.SentAtOnce = a.Checks.Forecasted(id).SentAtOnce
 		one.OvertakenRun, err = runs.In(tx).OvertakenRoot(before)

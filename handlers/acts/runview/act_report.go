@@ -28,7 +28,7 @@ type Report struct {
 	// Choices counts Runs by their open choices, in an act with Branched.
 	Choices []ChoiceCount `json:"choices,omitempty"`
 
-	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
+	Previewed string `json:"previewed,omitempty"` // of a preview: the mark that binds the act to these runs
 
 	// Compensation is what a cancellation does to the steps. A preview has it, and so has an act on one run, which needs no preview.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
@@ -36,6 +36,11 @@ type Report struct {
 
 // HasEffect reports whether the act changes any run, or may.
 func (r Report) HasEffect() bool { return len(r.Runs) > 0 || len(r.PastPivot) > 0 }
+
+// EndsChains reports whether a run of PastPivot is to be the last of its chain.
+func (r Report) EndsChains() bool {
+	return slices.ContainsFunc(r.PastPivot, func(one One) bool { return one.endsChain })
+}
 
 // One is the result of an act for one run.
 type One struct {
@@ -57,6 +62,7 @@ type One struct {
 	startedAt   int64
 	isCurrent   bool // a refresh would change nothing
 	isPastPivot bool // see Report.PastPivot
+	endsChain   bool // with isPastPivot
 	isLeftOut   bool // see Report.LeftOut
 	isSkipped   bool // see Report.Skipped
 	isHeldBack  bool // it is refused because of unread rows

@@ -35,6 +35,10 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = fmt.Sprintf("the outcome of %s is still open after an hour, and the run can't stop without it", step)
 		advice = fmt.Sprintf("any polling goes on, and `comanda tickets show %d` has the responses. Once its service has a final outcome, "+
 			"`comanda tickets resolve %[1]d --happened --reason TEXT` states it, or the same with --not-happened", ticket)
+	case workflow.WaitsBlocked:
+		cause = fmt.Sprintf("%s is pending, and %s", step, r.ticket(ref).Detail)
+		advice = fmt.Sprintf("do that at the service, and the run goes on by itself. To leave the step done instead, "+
+			"`comanda tickets resolve %d --not-happened --reason TEXT`, and then discard that ticket", ticket)
 	case workflow.WaitsParked:
 		cause = step + " has not happened, and is no longer tried"
 		detail := r.ticket(ref).Detail
@@ -62,6 +66,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsExpression:
 		cause = fmt.Sprintf("an expression of %s has failed: %s", r.wholeName(ref), r.WaitsDetail)
 		advice = fmt.Sprintf("fix it in the settings or in your Go program, restart, then `comanda runs refresh %d`%s", r.ID, orCancel)
+		for _, name := range r.story.Replaceable {
+			advice += fmt.Sprintf(". If the signal's data is wrong instead, replace it: %s", r.supplyCommand(workflow.Ref{Step: name}))
+		}
 		if AwaitsLimitValue(r.Run) {
 			advice += ". An input can't be changed, so give the expression a default, as in .input.account // \"none\""
 		}

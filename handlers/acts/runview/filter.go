@@ -25,6 +25,7 @@ type Filter struct {
 	State       workflow.State
 	AggregateID string
 	Waiting     bool   // only the runs that need an operator
+	Unqueued    bool   // as in runs.RunFilter; only the console sets it
 	Step, Cause string // only those with such a runs.RunPosition
 	Status      string // only those that have failed or wait after this HTTP status, in decimal
 	Period
@@ -33,7 +34,7 @@ type Filter struct {
 // IsSet reports whether any field is.
 func (f Filter) IsSet() bool { return f != Filter{} }
 
-// Texts returns all fields but Waiting, by their names in the API.
+// Texts returns the fields that are texts, by their names in the API.
 func (f *Filter) Texts() map[string]*FilterValue {
 	return map[string]*FilterValue{
 		"workflow":     (*FilterValue)(&f.Workflow),
@@ -47,15 +48,28 @@ func (f *Filter) Texts() map[string]*FilterValue {
 	}
 }
 
-// ForStore checks the filter, and reads its period in the zone of now. Its error is an acts.Problem.
+// FieldError is an acts.Problem with one field of a filter.
+type FieldError struct {
+	Field string // its name in the API
+	acts.Problem
+}
+
+func (e FieldError) Unwrap() error { return e.Problem }
+
+func wrongField(name, format string, args ...any) error {
+	return FieldError{Field: name, Problem: acts.Problem(fmt.Sprintf(format, args...))}
+}
+
+// ForStore checks the filter, and reads its period in the zone of now. Its error is an acts.Problem, mostly within a FieldError.
 func (f Filter) ForStore(now time.Time) (runs.RunFilter, error) {
-	filter := runs.RunFilter{Workflow: f.Workflow, State: f.State, AggregateID: f.AggregateID, Waiting: f.Waiting, Step: f.Step, Cause: f.Cause}
+	filter := runs.RunFilter{Workflow: f.Workflow, State: f.State, AggregateID: f.AggregateID, Waiting: f.Waiting, Unqueued: f.Unqueued,
+		Step: f.Step, Cause: f.Cause}
 	isText := func(value string) bool { return utf8.ValidString(value) && !strings.ContainsRune(value, 0) } // as PostgreSQL needs
 	switch {
 	case f.State != "" && !slices.Contains(States, f.State):
-		return filter, acts.Problem(fmt.Sprintf("the state must be %s, not %.50q", StateNames, f.State))
+		return filter, wrongField("state", "the state must be %s, not %.50q", StateNames, f.State)
 	case f.Cause != "" && !slices.Contains(runs.RunCauses(), f.Cause):
-		return filter, acts.Problem(fmt.Sprintf("there is no cause %.50q; these are: %s", f.Cause, strings.Join(runs.RunCauses(), ", ")))
+		return filter, wrongField("cause", "there is no cause %.50q; these are: %s", f.Cause, strings.Join(runs.RunCauses(), ", "))
 	case !isText(f.Workflow), !isText(f.AggregateID), !isText(f.Step):
 		return filter, acts.Problem("workflow, aggregate_id and step must be text in UTF-8")
 	}
@@ -73,7 +87,7 @@ func (f Filter) httpStatus() (int, error) {
 	if f.Status == "" {
 		return 0, nil
 	}
-	invalid := acts.Problem(fmt.Sprintf("the status must be an HTTP status from 100 to 599, not %.50q", f.Status))
+	invalid := wrongField("status", "the status must be an HTTP status from 100 to 599, not %.50q", f.Status)
 	status, err := strconv.Atoi(f.Status)
 	if err != nil {
 		return 0, invalid
@@ -136,11 +150,11 @@ func (a Action) matching(ctx context.Context, db *store.DB) (all []One, err erro
 	return slices.CompactFunc(all, func(x, y One) bool { return x.ID == y.ID }), nil // its state may have changed in between
 }
 
-// coverage is the mark of a filter's preview. On a busy system runs start and end all the time, so the act leaves out the
-// newer ones, and does not mind those that have ended.
+// coverage is the mark of a preview. On a busy system runs start and end all the time, so an act by filter leaves out the newer
+// ones, and does not mind those that have ended. Any other act must find the very runs of its preview.
 type coverage struct {
 	newest, startedAt int64
-	previewedAt       int64 // so that an age in the filter keeps its meaning
+	previewedAt       int64 // it tells which done steps were shown, and keeps the meaning of an age in the filter
 	digest            string
 }
 
@@ -159,15 +173,18 @@ func readCoverage(text string) (c coverage) {
 func (a Action) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
 	c.previewedAt = a.previewedAt
-	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != "" || f.Status != ""
+	filtersByPosition := f.Waiting || f.Unqueued || f.Step+f.Cause+f.Status != ""
 	olderRunsMayJoin := filtersByPosition || f.State == workflow.RollingBack || a.Do == runs.RunDismiss
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%s %#v %d %t %t", a.Do, f, a.previewedAt, a.IgnoreLaterRuns, a.hasUnreadRows)
+	if !f.IsSet() {
+		fmt.Fprintln(hash, allowedIDs(tried))
+	}
 	for _, one := range tried {
 		c.newest = max(c.newest, one.ID)
 		c.startedAt = max(c.startedAt, one.startedAt)
 		isSpared := a.Do == runs.RunCancel && one.Why != "" // and must not be cancelled once its pivot has an outcome
-		if olderRunsMayJoin || isSpared {
+		if f.IsSet() && (olderRunsMayJoin || isSpared) {
 			fmt.Fprintln(hash, one.ID, isSpared)
 		}
 	}

@@ -1,12 +1,11 @@
 package runview
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
 
-	"comanda/handlers/acts"
+	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -16,6 +15,8 @@ type Listed struct {
 	runs.Run
 	DurationMS int64          `json:"duration_ms"` // so far, if it has not ended
 	Fault      *runs.RunFault `json:"fault,omitempty"`
+
+	ShortOutput string `json:"-"` // see the function of that name; "" unless an expression has given the run an output
 }
 
 // List reads runs with their positions, durations and faults, newest first.
@@ -32,13 +33,23 @@ func Describe(tx *outbox.Tx, all ...runs.Run) ([]Listed, error) {
 	if err := runs.In(tx).LocateRuns(all); err != nil {
 		return nil, err
 	}
+	var completed []int64
+	for _, r := range all {
+		if r.State == workflow.Completed {
+			completed = append(completed, r.ID)
+		}
+	}
+	outputs, err := runs.In(tx).OutputBeginnings(completed)
+	if err != nil {
+		return nil, err
+	}
 	return outbox.Map(tx, all, func(r runs.Run) (Listed, error) {
 		end := tx.Now()
 		if r.EndedAt != nil {
 			end = *r.EndedAt
 		}
 		fault, err := runs.In(tx).RunFault(r)
-		return Listed{Run: r, DurationMS: max(0, end-r.StartedAt), Fault: fault}, err
+		return Listed{Run: r, DurationMS: max(0, end-r.StartedAt), Fault: fault, ShortOutput: ShortOutput(outputs[r.ID])}, err
 	})
 }
 
@@ -56,7 +67,7 @@ func (p Period) apply(f *runs.RunFilter, now time.Time) (err error) {
 		return err
 	}
 	if f.Until != 0 && f.Until < f.Since {
-		return acts.Problem("until lies before since")
+		return wrongField("until", "until lies before since")
 	}
 	return nil
 }
@@ -76,7 +87,7 @@ func readBound(name, text string, now time.Time) (unixMS int64, err error) {
 			return max(1, at.UnixMilli()), nil
 		}
 	}
-	return 0, acts.Problem(fmt.Sprintf("%s must be an age such as 15m, 2h or 7d, or a time such as 2030-01-31T09:00:00Z, not %.50q", name, text))
+	return 0, wrongField(name, "%s must be an age such as 15m, 2h or 7d, or a time such as 2030-01-31T09:00:00Z, not %.50q", name, text)
 }
 
 // ReadAge reads a duration of package time, or whole days such as "7d".

@@ -110,10 +110,13 @@ func Read(tx *outbox.Tx, id int64) (Run, error) {
 	r := fromStory(story)
 	isBeingCancelled := story.Cancelled && !story.State.Ended()
 	if isBeingCancelled || compensation.ContinueRollsBack(story) || slices.Contains(story.Offers, runs.RunCancel) {
-		r.Compensation, err = compensation.OfTree(tx, story)
+		r.Compensation, err = compensation.OfTree(tx, story, true)
 		if err != nil {
 			return Run{}, err
 		}
+	}
+	if story.WaitsFor == workflow.WaitsIrreversible { // that is the question which is being asked
+		r.Compensation.MayAsk = nil
 	}
 	if slices.Contains(story.Offers, runs.RunCancel) {
 		r.DoneSteps, err = runs.In(tx).DoneSteps(story.Run)
@@ -153,7 +156,7 @@ func fromStory(story runs.RunStory) Run {
 			r.MissingResults = append(r.MissingResults, step.Name)
 		}
 	}
-	takesResult := len(r.MissingResults) > 0 || r.WaitsFor == workflow.WaitsChildFailed
+	takesResult := len(r.MissingResults) > 0 || r.WaitsFor == workflow.WaitsChildFailed || len(story.Replaceable) > 0
 	if takesResult && !r.State.Ended() {
 		r.Offers = append(r.Offers, runs.RunSupply)
 	}

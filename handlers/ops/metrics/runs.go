@@ -18,7 +18,7 @@ var waitCauses = []workflow.WaitCause{
 	workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 	workflow.WaitsMemory, workflow.WaitsCrashes,
 	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChildFailed, workflow.WaitsTreeLimit,
-	workflow.WaitsStalled, workflow.WaitsUncompensated,
+	workflow.WaitsStalled, workflow.WaitsBlocked, workflow.WaitsUncompensated,
 }
 
 // runCounts are the figures of the workflows. A database without any has only the series of signals without a run.

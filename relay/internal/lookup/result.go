@@ -154,6 +154,9 @@ func (f *Finder) applyLookup(tx *outbox.Tx, j *job.Job, past outbox.Past, a job.
 	// An accepted effect stays pending until the target says otherwise. But a lookup that is denied would never learn that.
 	denied := a.Status == http.StatusUnauthorized || a.Status == http.StatusForbidden
 	stillAccepted := past.Accepted && !denied
+	if a.IsBlocked {
+		return f.Target.AwaitOperatorIn(tx, j, past, a.Reason())
+	}
 	if a.Lookup == outbox.FoundPending || stillAccepted {
 		return f.Target.AwaitIn(tx, j, past, a.Reason())
 	}

@@ -41,8 +41,7 @@ type attentionSheet struct {
 
 	DifferenceLists []differenceList
 
-	RunGroups         []waitingGroup
-	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
+	RunGroups []waitingGroup
 
 	ofServer       health.List
 	pausedByGuards []string // the names of such Targets
@@ -211,6 +210,8 @@ func remedy(c views.Cause, delivery outbox.DeliveryMode) (advice string, offered
 		return cancellationAdvice(c), []string{outbox.ActDiscard}
 	case word == "untaken":
 		return word, []string{outbox.ActDiscard}
+	case word == "blocked":
+		return word, []string{outbox.ActRetry, outbox.ActResolve}
 	case delivery == outbox.AtLeastOnce && !c.Happened:
 		return "at_least_once", []string{outbox.ActRetry, outbox.ActDiscard}
 	case c.Happened, c.EffectState == outbox.EffectInDoubt:

@@ -24,14 +24,21 @@ type attentionView struct {
 	Differences       *differencesView
 	Restored          *restoredView
 	Causes            []causeView
-	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
+	RunsBehindTickets []runsLink // runs that wait for one of the tickets of Causes
 	RunGroups         []runGroupView
 	Held              []orders.CauseSheet
 	Notices           *noticesView
 	Groups            []itemGroupView
-	Targets           []stoppedTargetView
-	Warnings          []page.Sentence
+	Paused            []stoppedTargetView
+
+	Count string // the badge, which counts the sections from IsPaused to here; "" for none
+
+	SetsNotesApart bool                // by a heading above the next two
+	Waiting        []stoppedTargetView // they go on by themselves
+	Warnings       []page.Sentence
 }
+
+type runsLink struct{ Text, Href string }
 
 // questionsView is a page of the orders with open questions.
 type questionsView struct {
@@ -62,7 +69,8 @@ type actButton struct {
 type runGroupView struct {
 	Cause, Heading     string
 	Runs               []runs.Run
-	More               int64 // runs without a line
+	Messages           []runsLink // in which their services say what an operator must do
+	More               int64      // runs without a line
 	AllHref            string
 	Advice             string
 	OffersRestoredActs bool
@@ -92,21 +100,20 @@ type itemCard struct {
 
 // stoppedTargetView is the card of a target that is not being sent to.
 type stoppedTargetView struct {
-	Target                      acts.Target
-	Meanwhile, Advice           string
-	Action                      string // of both forms
-	OffersTryNext, OffersResume bool
+	Target            acts.Target
+	Meanwhile, Advice string
+	Action, Button    string // of its form; no Button means no form
 }
 
 func newAttentionView(v *page.Visit, s *attentionSheet) attentionView {
 	l := v.Lang
 	view := attentionView{
-		IsClear:           s.isEmpty() && v.Site.Hold() == "" && v.Site.Damage() == "",
-		IsPaused:          s.Paused,
-		Reasons:           s.Reasons,
-		RunsBehindTickets: s.RunsBehindTickets,
-		Held:              s.Held,
-		Warnings:          s.Warnings,
+		IsClear:  s.isEmpty() && v.Site.Hold() == "" && v.Site.Damage() == "",
+		IsPaused: s.Paused,
+		Reasons:  s.Reasons,
+		Count:    s.badge(),
+		Held:     s.Held,
+		Warnings: s.Warnings,
 	}
 	if v.MayOperate() {
 		view.Missing = s.Missing
@@ -126,6 +133,12 @@ func newAttentionView(v *page.Visit, s *attentionSheet) attentionView {
 	for _, cause := range s.Causes {
 		view.Causes = append(view.Causes, newCauseView(l, cause))
 	}
+	for _, cause := range runpages.CausesOfATicket {
+		if n := runpages.CountWaiting(s.waitingRuns, "", cause); n > 0 {
+			text := l.Say("runs.behind_tickets", "N", n, "Cause", l.RunCause(string(cause)))
+			view.RunsBehindTickets = append(view.RunsBehindTickets, runsLink{Text: text, Href: runpages.ListPath("cause", cause)})
+		}
+	}
 	for _, group := range s.RunGroups {
 		view.RunGroups = append(view.RunGroups, newRunGroupView(v, group))
 	}
@@ -140,8 +153,13 @@ func newAttentionView(v *page.Visit, s *attentionSheet) attentionView {
 		if slices.Contains(s.pausedByGuards, target.Name) {
 			card.Advice = l.Say("attention.do.paused_by_guards")
 		}
-		view.Targets = append(view.Targets, card)
+		if target.Paused != nil {
+			view.Paused = append(view.Paused, card)
+		} else {
+			view.Waiting = append(view.Waiting, card)
+		}
 	}
+	view.SetsNotesApart = view.Count != "" && len(view.Waiting)+len(view.Warnings) > 0
 	return view
 }
 
@@ -164,16 +182,22 @@ func newCauseView(l *page.Language, c stuckCause) causeView {
 }
 
 func newRunGroupView(v *page.Visit, g waitingGroup) runGroupView {
-	return runGroupView{
+	view := runGroupView{
 		Cause:              g.Cause,
 		Heading:            v.Lang.Say("runs.n_wait."+g.Cause, "N", g.N),
-		Runs:               g.Runs,
 		More:               g.More,
 		AllHref:            runpages.ListPath("waiting", g.Cause),
 		Advice:             v.Lang.Say("runs.advice." + g.Cause),
 		OffersRestoredActs: g.Cause == string(workflow.WaitsRestored) && v.MayOperate(),
 		OffersDismissal:    g.Cause == string(workflow.WaitsUncompensated) && v.MayOperate(),
 	}
+	for _, r := range g.Runs {
+		view.Runs = append(view.Runs, r.Run)
+		if r.WaitsFor == workflow.WaitsBlocked {
+			view.Messages = append(view.Messages, runsLink{Text: runpages.RunTitle(v.Lang, r.Run) + ": " + page.Visible(r.Fault.Message), Href: page.RunPath(r.ID)})
+		}
+	}
+	return view
 }
 
 func newItemGroupView(v *page.Visit, g itemGroup) itemGroupView {
@@ -199,22 +223,24 @@ func newItemGroupView(v *page.Visit, g itemGroup) itemGroupView {
 
 func newStoppedTargetView(l *page.Language, t acts.Target) stoppedTargetView {
 	view := stoppedTargetView{
-		Target:        t,
-		Meanwhile:     l.Say("attention.meanwhile." + page.PartyOf(t.Name)),
-		Advice:        l.Say("attention.do." + t.State),
-		Action:        "/targets/" + url.PathEscape(t.Name),
-		OffersTryNext: t.Cautious(),
-		OffersResume:  t.State != outbox.TargetOffline,
+		Target:    t,
+		Meanwhile: l.Say("attention.meanwhile." + page.PartyOf(t.Name)),
+		Advice:    l.Say("attention.do." + t.State),
+		Action:    "/targets/" + url.PathEscape(t.Name),
+		Button:    l.ResumeLabel(t, l.Say("attention.resume")),
 	}
-	if t.State == outbox.TargetOffline && t.Response.ID != 0 {
-		view.Advice = l.Say("attention.do.failing")
-	}
-	if t.Cautious() {
-		view.Advice = l.Say("attention.do.cautious")
-	}
-	if t.State == outbox.TargetOffline && t.IsTooSlow() {
+	isOffline := t.State == outbox.TargetOffline
+	switch {
+	case t.IsPausedByAnswer():
+		view.Advice = l.Say("attention.do.denied")
+	case isOffline && t.IsTooSlow():
 		view.Advice = l.Say("attention.do.slow")
-		view.OffersResume = !view.OffersTryNext
+	case t.Cautious():
+		view.Advice = l.Say("attention.do.cautious")
+	case isOffline && t.Response.ID != 0:
+		view.Advice, view.Button = l.Say("attention.do.failing"), ""
+	case isOffline:
+		view.Button = ""
 	}
 	return view
 }

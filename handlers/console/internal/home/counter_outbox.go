@@ -29,16 +29,17 @@ type effectCard struct {
 	Type         string
 	Service      *acts.Target // nil if the settings have no such effect
 	Waiting      int64
-	Retrying     int64 // of Waiting
+	Retrying     int64 // of Waiting, and of those that are being sent
 	MoreWait     bool  // than were counted
 	Oldest       int64 // how long a ticket has waited for its turn, in milliseconds
-	Done, Failed int64 // that the outbox still has
+	Done         int64 // that the outbox still has
+	Dead, Review int64
 	Hour         trends.Hour
 	views.NotYetDue
 }
 
 // hasTickets reports whether the card counts any ticket.
-func (e effectCard) hasTickets() bool { return e.Waiting+e.Scheduled+e.Done+e.Failed > 0 }
+func (e effectCard) hasTickets() bool { return e.Waiting+e.Scheduled+e.Done+e.Dead+e.Review > 0 }
 
 // counted is a number that stops growing at some point.
 type counted struct {
@@ -78,8 +79,10 @@ func (p *outboxPart) read(tx *outbox.Tx, types []string, ledgerTypes map[string]
 		case card == nil:
 		case d.Status == outbox.StatusDone:
 			card.Done += d.N
-		case d.Status == outbox.StatusDead, d.Status == outbox.StatusReview:
-			card.Failed += d.N
+		case d.Status == outbox.StatusDead:
+			card.Dead += d.N
+		case d.Status == outbox.StatusReview:
+			card.Review += d.N
 		}
 	}
 	return err
@@ -126,7 +129,9 @@ func (p *outboxPart) add(s *CounterSheet, ledgerTypes map[string]string) {
 		if card == nil {
 			continue
 		}
-		card.Waiting++
+		if t.Status == outbox.StatusPending {
+			card.Waiting++
+		}
 		if t.Retrying && !s.Paused {
 			card.Retrying++
 		}

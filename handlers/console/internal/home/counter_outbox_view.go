@@ -5,6 +5,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/trends"
+	"comanda/schema/workflow"
 	"comanda/store/outbox"
 )
 
@@ -82,19 +83,14 @@ func effectFigures(l *page.Language, card effectCard) []figureView {
 	waiting := figureView{
 		Label: l.Say("home.waiting"),
 		Value: countedText(l, counted{N: card.Waiting, IsMore: card.MoreWait}),
-		Href:  railPath("status", "pending", "type", card.Type),
+		Href:  railPath("status", "pending", "type", card.Type, "waits", "now"),
 	}
 	oldest := figureView{Label: l.Say("home.oldest"), Value: "–"}
 	if card.Oldest != 0 {
 		oldest.Value = l.Age(card.Oldest)
 	}
 	done := figureView{Label: l.Say("home.done"), Value: l.Number(card.Done), Href: railPath("status", "done", "type", card.Type)}
-	stuck := figureView{Label: l.Say("home.stuck"), Value: l.Number(card.Failed)}
-	if card.Failed != 0 {
-		stuck.Href = "/attention"
-		stuck.IsBad = true
-	}
-	figures := []figureView{waiting, oldest, done, stuck}
+	figures := append([]figureView{waiting, oldest, done}, stuckFigures(l, card)...)
 	if card.Scheduled != 0 {
 		figures = append(figures, figureView{
 			Label: l.Say("home.scheduled"),
@@ -108,6 +104,22 @@ func effectFigures(l *page.Language, card effectCard) []figureView {
 			Value: countedText(l, countedOf(card.HeldBack)),
 			Href:  railPath("status", "pending", "type", card.Type, "waits", "turn"),
 		})
+	}
+	return figures
+}
+
+// stuckFigures has one figure for each list of tickets that need a person.
+func stuckFigures(l *page.Language, card effectCard) (figures []figureView) {
+	add := func(status string, n int64) {
+		if n > 0 {
+			href := railPath("status", status, "type", card.Type)
+			figures = append(figures, figureView{Label: page.Capitalized(l.Say("status." + status)), Value: l.Number(n), Href: href, IsBad: true})
+		}
+	}
+	add(outbox.StatusReview, card.Review)
+	add(outbox.StatusDead, card.Dead)
+	if len(figures) == 0 {
+		return []figureView{{Label: l.Say("home.stuck"), Value: l.Number(0)}}
 	}
 	return figures
 }
@@ -153,14 +165,14 @@ func workflowFigures(l *page.Language, card workflowCard) (figures []figureView)
 		})
 	}
 	if card.Queued > 0 {
-		figures = append(figures, figureView{Label: l.Say("runs.queued"), Value: l.Number(card.Queued), Href: runs.ListPath("workflow", card.Name, "state", "running")})
+		figures = append(figures, figureView{Label: l.Say("runs.queued"), Value: l.Number(card.Queued), Href: runs.ListPath("workflow", card.Name, "cause", "queued")})
 	}
 	for _, count := range card.States {
-		figures = append(figures, figureView{
-			Label: l.Say("runs.in_state." + string(count.State)),
-			Value: l.Number(count.N),
-			Href:  runs.ListPath("workflow", card.Name, "state", count.State),
-		})
+		filters := []any{"workflow", card.Name, "state", count.State}
+		if count.State == workflow.Running && card.Queued > 0 {
+			filters = append(filters, "queued", "no")
+		}
+		figures = append(figures, figureView{Label: l.Say("runs.in_state." + string(count.State)), Value: l.Number(count.N), Href: runs.ListPath(filters...)})
 	}
 	return append(figures, figureView{
 		Label: l.Say("runs.need_person"),

@@ -69,7 +69,7 @@ func (p *workflowsPart) add(s *CounterSheet) {
 	for i := range p.Cards {
 		card := &p.Cards[i]
 		for _, t := range s.Waiting {
-			if t.EffectType == card.Name {
+			if t.EffectType == card.Name && t.Status == outbox.StatusPending {
 				card.NotStarted.N++
 				card.NotStarted.IsMore = card.NotStarted.IsMore || t.Partial
 			}
@@ -95,13 +95,12 @@ func (p *workflowsPart) signalSentences(l *page.Language) []page.Sentence {
 type waitingGroup struct {
 	Cause string
 	N     int64
-	Runs  []runs.Run
+	Runs  []runview.Listed
 	More  int64
 }
 
 // readWaitingRuns needs the counts of readNeeds.
 func (s *attentionSheet) readWaitingRuns(tx *outbox.Tx) error {
-	s.RunsBehindTickets = runpages.CountWaiting(s.waitingRuns, "") - s.Runs
 	var groups []waitingGroup
 	for _, cause := range runpages.CausesOfTheRun {
 		n := runpages.CountWaiting(s.waitingRuns, "", cause)
@@ -111,7 +110,7 @@ func (s *attentionSheet) readWaitingRuns(tx *outbox.Tx) error {
 	}
 	var err error
 	s.RunGroups, err = outbox.Map(tx, groups, func(g waitingGroup) (_ waitingGroup, err error) {
-		g.Runs, err = runs.In(tx).Runs(runs.RunFilter{WaitsFor: workflow.WaitCause(g.Cause), Limit: page.ShownLines})
+		g.Runs, err = runview.List(tx, runs.RunFilter{WaitsFor: workflow.WaitCause(g.Cause), Limit: page.ShownLines})
 		g.More = g.N - int64(len(g.Runs))
 		return g, err
 	})

@@ -16,9 +16,9 @@ const mostBadged = 999
 
 // Needs counts the items that need a person.
 type Needs struct {
-	Stuck   int64 // orders with a ticket that is dead or in review
+	Stuck   int64 // tickets that are dead or in review
 	Partial bool  // there may be more of those
-	Asked   int64 // orders with an open question about their money; they are not among Stuck
+	Asked   int64 // orders with an open question about their money; their tickets are not among Stuck
 	Held    int64 // held orders with an urgent cause
 	Noticed int64 // decided orders that the shop has changed since
 	Aside   int64 // deliveries that can't be used
@@ -36,7 +36,7 @@ type Needs struct {
 
 func readNeeds(tx *outbox.Tx) (n Needs, err error) {
 	err = tx.Together(db.Into(&n.troubles, views.In(tx).ShopTroubles), db.Into(&n.waitingRuns, runs.In(tx).CountWaitingRuns),
-		func() (err error) { n.Stuck, n.Partial, err = views.In(tx).StuckOrders(); return err })
+		func() (err error) { n.Stuck, n.Partial, err = views.In(tx).CountStuck(); return err })
 	stopped := n.number(health.TakenBack, "Stopped") // the pages show these as questions
 	n.Asked = n.number(health.MoneyQuestions, "N") + stopped
 	n.Noticed = n.number(health.TakenBack, "N") - stopped

@@ -18,6 +18,9 @@ func (l *Language) Compensation(s compensation.Summary) string {
 			sentences = append(sentences, l.Say("compensation."+string(outcome), "Steps", names))
 		}
 	}
+	if len(s.MayAsk) > 0 {
+		sentences = append(sentences, l.Say("compensation.may_ask", "Steps", s.MayAskNames()))
+	}
 	if len(s.OnEnd) > 0 {
 		sentences = append(sentences, l.Say("compensation.on_end", "Names", strings.Join(s.OnEnd, ", ")))
 	}

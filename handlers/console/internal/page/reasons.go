@@ -67,6 +67,8 @@ func ReasonWord(why outbox.Reason, stopped bool) string {
 		return "not_happened"
 	case code == outbox.CauseDiscardUndone:
 		return "undone"
+	case code == outbox.CauseBlocked:
+		return "blocked"
 	case code == outbox.CauseRetriesSpent:
 		return "retries_spent"
 	case code == outbox.CauseEffectFailed && args["kind"] == "unknown_type":

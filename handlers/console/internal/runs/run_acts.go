@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -38,7 +37,7 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 		if err != nil {
 			return err
 		}
-		tree, err = compensation.OfTree(tx, story)
+		tree, err = compensation.OfTree(tx, story, v.Limits() == nil)
 		return err
 	})
 	if err != nil {
@@ -53,6 +52,8 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 	view.OffersUnseen = v.QueryParam(hasGoneOn) == "1" && view.NotSent == nil
 	if story.ParentID != 0 || slices.ContainsFunc(story.Steps, func(t runs.RunStep) bool { return t.ChildID != 0 }) {
 		view.Tree = v.Lang.Compensation(tree)
+	} else {
+		view.MayAsk = tree.MayAskNames()
 	}
 	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: view})
 }
@@ -147,7 +148,7 @@ func carryOut(v *page.Visit, act runs.RunAction, question string) error {
 			return err
 		}
 		if act.Do == runs.RunCancel {
-			cancelled, err = compensation.OfCancel(tx, []int64{after.ID})
+			cancelled, err = compensation.OfCancel(tx, after.ID, false)
 		}
 		return err
 	})
@@ -162,6 +163,8 @@ func carryOut(v *page.Visit, act runs.RunAction, question string) error {
 	case errors.As(err, &conflict) && conflict.Misfit != nil && conflict.Misfit.Code == workflow.MisfitStop:
 		view := refreshQuestion{Why: misfitText(v.Lang, *conflict.Misfit), Run: page.RunPath(id)}
 		return v.Show(http.StatusUnprocessableEntity, "run_refresh", page.Sheet{Path: view.Run, Title: v.Lang.Say("run_refresh.heading"), Body: view})
+	case errors.As(err, &conflict) && conflict.Step != "": // its form keeps what was typed
+		return err
 	case errors.As(err, &conflict) && conflict.Misfit != nil:
 		return refuse(misfitText(v.Lang, *conflict.Misfit))
 	case errors.As(err, &conflict):
@@ -184,75 +187,12 @@ func carryOut(v *page.Visit, act runs.RunAction, question string) error {
 	if act.Do == runs.RunCancel && awaitsPivot {
 		did = v.Lang.Say("run.did.cancel_at_pivot")
 	}
-	if len(cancelled.NeverSent) > 0 {
-		did += " " + v.Lang.Compensation(compensation.Summary{NeverSent: cancelled.NeverSent})
-	}
-	return v.Done(page.RunPath(after.ID), did)
+	rest := v.Lang.Compensation(compensation.Summary{NeverSent: cancelled.NeverSent, MayAsk: cancelled.MayAsk})
+	return v.Done(page.RunPath(after.ID), page.Joined(" ", did, rest))
 }
 
 // refreshQuestion asks whether a run is to get a definition that will stop it.
 type refreshQuestion struct {
 	Why string
 	Run string // its path
-}
-
-// supplyForm is the fields of the form for a missing result.
-type supplyForm struct {
-	Step    string
-	Item    int
-	Typed   string
-	IsWrong bool // Typed was refused
-}
-
-func supplyPath(run int64, ref workflow.Ref) string {
-	return page.RunPath(run) + "/supply?" + string(page.QueryWith("step", ref.Step, "item", ref.Item))
-}
-
-// askForResult is GET /runs/{id}/supply?step=charge&item=0.
-func (c *Pages) askForResult(v *page.Visit) error {
-	item, err := indexIn(v.QueryParam("item"))
-	if err != nil {
-		return err
-	}
-	return showSupply(v, http.StatusOK, supplyForm{Step: v.QueryParam("step"), Item: item})
-}
-
-func showSupply(v *page.Visit, status int, form supplyForm) error {
-	story, err := readStory(v)
-	if err != nil {
-		return err
-	}
-	ref := workflow.Ref{Step: form.Step, Item: form.Item}
-	i := slices.IndexFunc(story.Steps, func(t runs.RunStep) bool { return t.Ref == ref })
-	if i < 0 {
-		return outbox.ErrNotFound
-	}
-	ticket := stepTicket{RunStep: story.Steps[i]}
-	takesResult := ticket.lacksResult() || ticket.AwaitsDecision()
-	if !takesResult || story.State.Ended() {
-		return v.Back(page.RunPath(story.ID))
-	}
-	view := newSupplyView(v.Lang, story, ticket.RunStep, form)
-	return v.Show(status, "run_supply", page.Sheet{Path: supplyPath(story.ID, ref), Body: view})
-}
-
-// supplyResult is POST /runs/{id}/supply.
-func (c *Pages) supplyResult(v *page.Visit) error {
-	f, err := v.Form()
-	if err != nil {
-		return err
-	}
-	item, err := indexIn(f.Get("item"))
-	if err != nil {
-		return err
-	}
-	if !page.IsPlainText(url.Values{"step": f["step"]}) {
-		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
-	}
-	act := runs.RunAction{Do: runs.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
-	err = carryOut(v, act, "")
-	if errors.Is(err, db.ErrRefused) {
-		return showSupply(v, http.StatusUnprocessableEntity, supplyForm{Step: act.Step, Item: item, Typed: act.Result, IsWrong: true})
-	}
-	return err
 }

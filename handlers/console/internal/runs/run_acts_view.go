@@ -17,6 +17,7 @@ type cancelView struct {
 	Undone, Awaited, Stays, Withdrawn []stepTally
 	DonePivot                         string       // "" unless the run has passed one
 	Tree                              string       // "" for a run without a parent and children
+	MayAsk                            string       // without Tree: the steps about which the rollback may ask
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
 	DoneSteps                         string       // see runs.RunAction
@@ -87,6 +88,7 @@ func (view *cancelView) add(l *page.Language, step StepOfRun, counts map[compens
 type supplyView struct {
 	supplyForm
 	About            string
+	Present          string // the signal's data that is to be replaced, or ""
 	Ticket           link
 	Action, BackHref string
 }
@@ -97,8 +99,14 @@ func newSupplyView(l *page.Language, story runs.RunStory, ticket runs.RunStep, f
 	if ticket.AwaitsDecision() {
 		about = "run_supply.about_child"
 	}
+	var present string
+	if slices.Contains(story.Replaceable, ticket.Step) {
+		about = "run_supply.about_signal"
+		present, _ = excerptUpTo(ticket.Result, wholeResultBytes)
+	}
 	return supplyView{
 		supplyForm: form,
+		Present:    present,
 		About:      l.Say(about, "Name", label, "ID", strconv.FormatInt(story.ID, 10)),
 		Ticket:     ticketLink(l, ticket.TicketID),
 		Action:     page.RunPath(story.ID) + "/supply",

@@ -108,6 +108,8 @@ func endSentence(l *page.Language, r runs.RunStory) page.Sentence {
 		return page.Sentence{Level: "note", Text: l.Say(cancelledWord(r.Run))}
 	case r.CancelledWithOrder:
 		return page.Sentence{Level: "note", Text: l.Say("run.ended_with_order")}
+	case r.State == workflow.Completed && runview.ShortOutput(r.Output) != "":
+		return page.Sentence{Level: "good", Text: l.Say("run.ended_with_output", "Output", page.Visible(runview.ShortOutput(r.Output)))}
 	case r.State == workflow.Completed:
 		return page.Sentence{Level: "good", Text: text}
 	case r.State == workflow.Failed:
@@ -202,7 +204,11 @@ func misfitText(l *page.Language, m workflow.Misfit) string {
 }
 
 func rollbackForecast(l *page.Language, story runs.RunStory) string {
-	return l.Compensation(compensation.Summary{Steps: compensation.OfRun(story).Steps})
+	forecast := compensation.OfRun(story)
+	if story.WaitsFor == workflow.WaitsIrreversible { // that is the question which is being answered
+		forecast.MayAsk = nil
+	}
+	return l.Compensation(compensation.Summary{Steps: forecast.Steps, MayAsk: forecast.MayAsk})
 }
 
 // keptSteps names the steps of a rerun that are done in an earlier run, wholly or in part.

@@ -2,14 +2,12 @@ package runs
 
 import (
 	"encoding/json"
-	"errors"
 	"net/http"
 	"slices"
 
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/workflow"
-	"comanda/store/db"
 	"comanda/store/runs"
 )
 
@@ -17,10 +15,10 @@ import (
 type signalView struct {
 	Signal     string
 	Typed      string
-	IsWrong    bool // Typed was refused
-	IsApproval bool // it offers two buttons, so that a manager needs no JSON
-	OnlyWakes  bool // it has one button, and no field
-	ShowsData  bool // its field is unfolded
+	Refusal    *dataRefusal // of Typed, or nil
+	IsApproval bool         // it offers two buttons, so that a manager needs no JSON
+	OnlyWakes  bool         // it has one button, and no field
+	ShowsData  bool         // its field is unfolded
 	Run        link
 	Input      excerptView
 	Action     string
@@ -49,7 +47,7 @@ func showSignal(v *page.Visit, status int, view signalView) error {
 	compiled, problems := workflow.Compile(story.Definition)
 	view.IsApproval = len(problems) == 0 && compiled.IsApproval(view.Signal)
 	view.OnlyWakes = story.Definition.StepFor(view.Signal).OnlyWakes
-	view.ShowsData = view.IsWrong || !view.IsApproval
+	view.ShowsData = view.Refusal != nil || !view.IsApproval
 	view.Run = link{Label: RunTitle(v.Lang, story.Run), Href: page.RunPath(story.ID)}
 	view.Input = newInputView(v, story)
 	view.Action = page.RunPath(story.ID) + "/signal"
@@ -68,9 +66,9 @@ func (c *Pages) sendSignal(v *page.Visit) error {
 		data, _ := json.Marshal(map[string]any{"approved": f.Get("approved") == "true", "by": v.Who()}) // these always can be
 		act.Result = string(data)
 	}
-	err = carryOut(v, act, "")
-	if errors.Is(err, db.ErrRefused) {
-		return showSignal(v, http.StatusUnprocessableEntity, signalView{Signal: act.Signal, Typed: act.Result, IsWrong: true})
+	refusal, err := giveData(v, act, "run_signal.wrong")
+	if refusal != nil {
+		return showSignal(v, http.StatusUnprocessableEntity, signalView{Signal: act.Signal, Typed: act.Result, Refusal: refusal})
 	}
 	return err
 }

@@ -38,6 +38,7 @@ const (
 	stepPending   stepState = "pending"
 	stepWaiting   stepState = "waiting" // for its signal
 	stepTimedOut  stepState = "timed_out"
+	stepWaited    stepState = "waited"     // its whole timeout, for a signal that only wakes
 	stepNotUndone stepState = "not_undone" // a person has discarded its undo
 	stepFailed    stepState = "failed"
 	stepDone      stepState = "done"
@@ -74,6 +75,7 @@ var StepLooks = []stepLook{
 	{stepTimedOut, "✕", "warn"},
 	{stepAbandoned, "?", "grey"},
 	{stepDone, "✓", "good"},
+	{stepWaited, "✓", "good"},
 	{stepUndone, "↩", "grey"},
 	{stepDiscarded, "–", "grey"},
 	{stepSkipped, "»", "grey"},
@@ -163,6 +165,10 @@ func elementsOf(story runs.RunStory) map[string][]stepElement {
 			undos[workflow.Ref{Step: t.Step, Item: t.Item}] = &stepTicket{RunStep: t}
 		}
 	}
+	onlyWakes := map[string]bool{}
+	for _, step := range story.Definition.Steps {
+		onlyWakes[step.Name] = step.OnlyWakes
+	}
 	all := map[string][]stepElement{}
 	for _, t := range story.Steps {
 		if t.Undo {
@@ -170,6 +176,9 @@ func elementsOf(story runs.RunStory) map[string][]stepElement {
 		}
 		e := stepElement{Do: &stepTicket{RunStep: t}, Undo: undos[t.Ref]}
 		e.State = e.stateIn(story.Run)
+		if e.State == stepTimedOut && onlyWakes[t.Step] {
+			e.State = stepWaited
+		}
 		all[t.Step] = append(all[t.Step], e)
 	}
 	return all

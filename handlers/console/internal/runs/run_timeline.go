@@ -144,7 +144,7 @@ func (t timeline) spanOfStep(step StepOfRun) (_ interval, hasBegun bool) {
 	switch {
 	case step.State == stepWaiting:
 		return interval{ready, t.now}, true
-	case step.State == stepTimedOut:
+	case step.State == stepTimedOut, step.State == stepWaited:
 		timeout, _ := runview.ReadAge(step.Timeout) // the definition was validated
 		return interval{ready, min(t.axis.to, ready+timeout.Milliseconds())}, true
 	case !hasTickets:

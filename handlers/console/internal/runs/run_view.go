@@ -102,6 +102,9 @@ func adviceWord(story runs.RunStory) string {
 	if story.WaitsFor == workflow.WaitsRestored && story.MayHaveBranched {
 		return "branched"
 	}
+	if len(story.Replaceable) > 0 {
+		return "signal_data"
+	}
 	if story.WaitsFor == workflow.WaitsLatePivot && !slices.Contains(story.Offers, runs.RunContinue) {
 		return "kept_rerun"
 	}
@@ -124,7 +127,7 @@ func newRunView(v *page.Visit, story runs.RunStory, steps []StepOfRun, at relayF
 	if story.WaitsFor == workflow.WaitsExpression {
 		view.ExpressionError = story.WaitsDetail
 	}
-	withAdvice := []workflow.WaitCause{workflow.WaitsRestored, workflow.WaitsStalled, workflow.WaitsUncompensated}
+	withAdvice := []workflow.WaitCause{workflow.WaitsRestored, workflow.WaitsStalled, workflow.WaitsBlocked, workflow.WaitsUncompensated}
 	if story.WaitsFor.IsOfExpression() || slices.Contains(withAdvice, story.WaitsFor) || view.Question != "" {
 		view.Advice = l.Say("run.advice." + adviceWord(story))
 	}
@@ -151,8 +154,8 @@ func newRunView(v *page.Visit, story runs.RunStory, steps []StepOfRun, at relayF
 
 // stuckTicket is the ticket that a person must see to before the run goes on, or 0.
 func stuckTicket(story runs.RunStory) (id int64) {
-	isOfTheRun := slices.Contains(CausesOfTheRun, story.WaitsFor) && story.WaitsFor != workflow.WaitsStalled
-	if story.WaitsFor == "" || story.WaitsFor == workflow.WaitsChild || isOfTheRun {
+	awaitsPolledTicket := story.WaitsFor == workflow.WaitsStalled || story.WaitsFor == workflow.WaitsBlocked
+	if !awaitsPolledTicket && !slices.Contains(CausesOfATicket, story.WaitsFor) {
 		return 0
 	}
 	for _, t := range story.Steps {
@@ -168,6 +171,9 @@ func actOffers(l *page.Language, story runs.RunStory) (offers []runOffer) {
 	if story.WaitsFor == workflow.WaitsMissingResult || story.WaitsFor == workflow.WaitsChildFailed {
 		href := supplyPath(story.ID, waitedFor(story.Run))
 		offers = append(offers, runOffer{Label: l.Say("run.act.supply"), Href: href, IsPrimary: true})
+	}
+	for _, step := range story.Replaceable {
+		offers = append(offers, runOffer{Label: l.Say("run.act.replace", "Name", step), Href: supplyPath(story.ID, workflow.Ref{Step: step})})
 	}
 	offers = append(offers, signalOffers(l, nil, story)...)
 	cancelPath := page.RunPath(story.ID) + "/cancel"

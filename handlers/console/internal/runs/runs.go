@@ -24,12 +24,15 @@ type runsSheet struct {
 	Workflow       string
 	State          string
 	Waiting        string
+	Queued         string // "no" leaves the queued runs out
 	Search         string // a key or an aggregate
 	Step, Cause    string
 	Status         string
 	runview.Period                // as it was typed
 	period         runview.Period // as a filter takes it
 	Before         int64
+
+	WrongField string // of the filter, which then lists nothing
 
 	Limits    *login.Limits // of the visitor
 	Workflows []string      // that the filter offers
@@ -50,6 +53,7 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 		Workflow: v.QueryParam("workflow"),
 		State:    v.QueryParam("state"),
 		Waiting:  v.QueryParam("waiting"),
+		Queued:   v.QueryParam("queued"),
 		Search:   strings.TrimSpace(v.QueryParam("q")),
 		Step:     strings.TrimSpace(v.QueryParam("step")),
 		Cause:    v.QueryParam("cause"),
@@ -65,7 +69,8 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 	}
 	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
 	knowsCause := s.Waiting == "" || s.Waiting == anyCause || slices.Contains(CausesOfTheRun, workflow.WaitCause(s.Waiting))
-	if !knowsState || !knowsCause || !page.IsPlainText(v.QueryParams()) {
+	knowsQueued := s.Queued == "" || s.Queued == "no"
+	if !knowsState || !knowsCause || !knowsQueued || !page.IsPlainText(v.QueryParams()) {
 		return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	return s, nil
@@ -74,7 +79,7 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 // filters has the pairs for ListPath.
 func (s *runsSheet) filters() []any {
 	return []any{"workflow", s.Workflow, "state", s.State, "waiting", s.Waiting, "q", s.Search, "step", s.Step, "cause", s.Cause,
-		"status", s.Status, "since", s.Since, "until", s.Until}
+		"status", s.Status, "since", s.Since, "until", s.Until, "queued", s.Queued}
 }
 
 // runs is GET /runs?workflow=checkout&state=running&waiting=1&q=KEY&since=2h.
@@ -88,7 +93,12 @@ func (c *Pages) runs(v *page.Visit) error {
 		return err
 	}
 	filter, err := s.filter().ForStore(c.DB.Now().In(c.Zone))
-	if err != nil {
+	status := http.StatusOK
+	var wrong runview.FieldError
+	switch {
+	case errors.As(err, &wrong):
+		s.WrongField, status = wrong.Field, http.StatusBadRequest
+	case err != nil:
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter", Detail: err.Error()}
 	}
 	filter.Before = s.Before
@@ -107,13 +117,13 @@ func (c *Pages) runs(v *page.Visit) error {
 	if s.Keyed != 0 && len(s.Runs) == 1 { // or else the key is also the aggregate of other runs
 		return v.Back(page.RunPath(s.Keyed))
 	}
-	return v.Show(http.StatusOK, "runs", page.Sheet{Live: s.Before == 0, Every: 30, Body: newRunsView(v, &s)})
+	return v.Show(status, "runs", page.Sheet{Live: s.Before == 0 && s.WrongField == "", Every: 30, Body: newRunsView(v, &s)})
 }
 
 // filter is that of the list, and of the acts that it offers.
 func (s *runsSheet) filter() runview.Filter {
 	f := runview.Filter{Workflow: s.Workflow, State: workflow.State(s.State), AggregateID: s.Search, Waiting: s.Waiting != "",
-		Step: s.Step, Cause: s.Cause, Status: s.Status, Period: s.period}
+		Unqueued: s.Queued != "", Step: s.Step, Cause: s.Cause, Status: s.Status, Period: s.period}
 	if s.Waiting != anyCause {
 		f.Cause = cmp.Or(s.Cause, s.Waiting)
 	}
@@ -133,6 +143,9 @@ func (s *runsSheet) readCounts(tx *outbox.Tx) (err error) {
 }
 
 func (s *runsSheet) readRuns(tx *outbox.Tx, filter runs.RunFilter) (err error) {
+	if s.WrongField != "" {
+		return nil
+	}
 	s.Runs, err = runview.ListWithin(tx, s.Limits, filter)
 	if err != nil {
 		return err

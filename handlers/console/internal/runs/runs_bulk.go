@@ -32,8 +32,7 @@ type bulkActView struct {
 	Action       string // the form's address
 	Do           string
 	Previewed    string // binds the act to the runs that were counted
-	Button       string
-	HasEffect    bool
+	Button       string // "" if the act would change nothing
 }
 
 // workflowCount counts one workflow's runs among them.
@@ -126,8 +125,14 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 		Do:           act.Do,
 		Previewed:    preview.Previewed,
 		UnreadRows:   preview.AwaitsUnreadRows(),
-		HasEffect:    preview.HasEffect(),
-		Button:       l.Say("runs_restored.button." + act.Do),
+	}
+	switch {
+	case len(preview.Runs) > 0:
+		view.Button = l.Say("runs_restored.button." + act.Do)
+	case preview.EndsChains():
+		view.Means, view.Button = "", l.Say("runs_matching.end_chains")
+	default:
+		view.Means = ""
 	}
 	if len(preview.Refused) > 0 {
 		view.LeftAlone = l.Say(act.words.leftAlone, "N", len(preview.Refused))
@@ -184,7 +189,10 @@ func (c *Pages) confirmBulkAct(v *page.Visit) error {
 	if !preview.HasEffect() && len(preview.Refused)+len(preview.LeftOut)+len(preview.Skipped) == 0 {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
 	}
-	title := v.Lang.Say(act.words.ask+act.Do, "N", len(preview.Runs))
+	title := v.Lang.Say("runs_matching.no_run." + act.Do)
+	if len(preview.Runs) > 0 {
+		title = v.Lang.Say(act.words.ask+act.Do, "N", len(preview.Runs))
+	}
 	return v.Show(http.StatusOK, "runs_restored", page.Sheet{Title: title, Body: newBulkActView(v.Lang, act, preview)})
 }
 
@@ -210,9 +218,14 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 	if err != nil {
 		return page.ActRefusal(err)
 	}
-	flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: !report.HasEffect()}
-	if report.HasEffect() {
+	flash := &page.Flash{}
+	switch {
+	case len(report.Runs) > 0:
 		flash.Text = v.Lang.Say("runs_restored.did."+act.Do, "N", len(report.Runs))
+	case report.EndsChains():
+		flash.Text = v.Lang.Say("runs_matching.chains_end")
+	default:
+		flash.Text, flash.Warn = v.Lang.Say("result.nothing"), true
 	}
 	if len(report.Refused) > 0 {
 		flash.Notes = []string{v.Lang.Say(act.words.leftAlone, "N", len(report.Refused))}

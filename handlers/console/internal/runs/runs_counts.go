@@ -17,8 +17,12 @@ var CausesOfTheRun = []workflow.WaitCause{
 	workflow.WaitsRestored, workflow.WaitsMissingResult, workflow.WaitsExpression, workflow.WaitsNoEffect, workflow.WaitsKeyTaken,
 	workflow.WaitsMemory, workflow.WaitsCrashes,
 	workflow.WaitsIrreversible, workflow.WaitsLatePivot, workflow.WaitsCatchUp, workflow.WaitsChildFailed, workflow.WaitsTreeLimit,
-	workflow.WaitsStalled, workflow.WaitsUncompensated, workflow.WaitsLostRow, workflow.WaitsDefinition, workflow.WaitsLateSuccess,
+	workflow.WaitsStalled, workflow.WaitsBlocked, workflow.WaitsUncompensated, workflow.WaitsLostRow,
+	workflow.WaitsDefinition, workflow.WaitsLateSuccess,
 }
+
+// CausesOfATicket are the other waits, apart from that for a child.
+var CausesOfATicket = []workflow.WaitCause{workflow.WaitsInDoubt, workflow.WaitsParked, workflow.WaitsRefused}
 
 // RunCounts are the numbers of runs by workflow.
 type RunCounts struct {

@@ -15,6 +15,7 @@ const lettersInRow = 80
 type Row struct {
 	Run                            runs.Run
 	Href, Aggregate, Key, Duration string
+	Output                         string           // in short
 	Causes                         []*runs.RunFault // where it stands and why it has failed, in the visitor's words
 }
 
@@ -27,6 +28,7 @@ func NewRows(l *page.Language, runs []runview.Listed) (rows []Row) {
 			Aggregate: page.CutTo(page.Visible(r.AggregateID), lettersInRow),
 			Key:       page.CutTo(page.Visible(r.Key), lettersInRow),
 			Duration:  l.Duration(time.Duration(r.DurationMS) * time.Millisecond),
+			Output:    page.Visible(r.ShortOutput),
 			Causes:    wordCauses(l, r),
 		})
 	}

@@ -17,6 +17,7 @@ type runsView struct {
 	OffersRestoredActs bool
 	Tabs               []runsTab
 	Filter             filterView
+	OmitsQueued        bool
 	BulkActs           []link // on the runs that match it
 
 	// If the search is a key without a run, one of these may say why.
@@ -45,6 +46,9 @@ type filterView struct {
 	Workflows   []workflowOption
 	Causes      []causeOption
 	OffersClear bool
+
+	IsWrong map[string]bool // by field
+	Problem string          // what the wrong one takes
 }
 
 type workflowOption struct {
@@ -70,6 +74,7 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		OffersRestoredActs: v.MayOperate(),
 		Tabs:               newRunsTabs(l, s),
 		Filter:             newFilterView(l, s, s.Workflows),
+		OmitsQueued:        s.Queued != "",
 		IsPruned:           s.Pruned,
 		Runs:               NewRows(l, s.Runs),
 	}
@@ -77,7 +82,7 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		view.OnlyTicket = &onlyTicketView{Link: ticketLink(l, s.Ticket.ID), Status: s.Ticket.State()}
 	}
 	switch {
-	case len(s.Runs) > 0:
+	case len(s.Runs) > 0, s.WrongField != "":
 	case s.Before != 0:
 		view.EmptyText = l.Say("pages.end")
 	case s.filter().IsSet():
@@ -86,19 +91,8 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		view.EmptyText = l.Say("runs.empty")
 		view.OffersManual = s.Limits == nil
 	}
-	isActedOn := func(r runview.Listed) bool {
-		return !r.State.Ended() && r.AggregateID == cmp.Or(s.Search, r.AggregateID)
-	} // a key is no filter
-	if v.MayOperate() && s.actFilter().IsSet() && slices.ContainsFunc(s.Runs, isActedOn) {
-		for _, do := range []string{runs.RunRefresh, runs.RunCancel} {
-			view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer." + do), Href: s.matchingPath() + "&do=" + do})
-		}
-	}
-	isUncompensated := func(r runview.Listed) bool {
-		return r.WaitsFor == workflow.WaitsUncompensated && r.AggregateID == cmp.Or(s.Search, r.AggregateID)
-	}
-	if v.MayOperate() && s.actFilter().IsSet() && slices.ContainsFunc(s.Runs, isUncompensated) {
-		view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer.dismiss"), Href: s.matchingPath() + "&do=dismiss"})
+	if v.MayOperate() && s.actFilter().IsSet() {
+		view.BulkActs = s.bulkActs(l)
 	}
 	if v.MayOperate() && s.isOfEndedRuns() && len(s.Runs) > 0 {
 		view.BulkActs = append(view.BulkActs, link{Label: l.Say("rerun.offer_all"), Href: rerunPath(s.filters()...)})
@@ -113,11 +107,29 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 	return view
 }
 
+// bulkActs offers the acts that a listed run needs. An older run may need a refresh although none of this page does.
+func (s *runsSheet) bulkActs(l *page.Language) (offers []link) {
+	offer := func(do string, needs func(runview.Listed) bool) {
+		isActedOn := func(r runview.Listed) bool {
+			matchesFilter := r.AggregateID == cmp.Or(s.Search, r.AggregateID) // a key is no filter
+			return matchesFilter && needs(r)
+		}
+		if slices.ContainsFunc(s.Runs, isActedOn) {
+			offers = append(offers, link{Label: l.Say("runs_matching.offer." + do), Href: s.matchingPath() + "&do=" + do})
+		}
+	}
+	offer(runs.RunRefresh, func(r runview.Listed) bool { return r.OldDefinition || (s.Older != 0 && !r.State.Ended()) })
+	offer(runs.RunCancel, func(r runview.Listed) bool { return r.GoesForward() || (s.State != "" && !r.State.Ended()) })
+	offer(runs.RunDismiss, func(r runview.Listed) bool { return r.WaitsFor == workflow.WaitsUncompensated })
+	return offers
+}
+
 func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 	newTab := func(label, state, waiting string, n int64) runsTab {
 		ofTab := *s
 		ofTab.State = state
 		ofTab.Waiting = waiting
+		ofTab.Queued = ""
 		tab := runsTab{Label: label, Href: ListPath(ofTab.filters()...)}
 		if s.Search+s.Step+s.Cause+s.Status+s.Since+s.Until == "" {
 			tab.Count = l.Number(n)
@@ -125,7 +137,7 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 		if s.Waiting != "" { // a single cause has no tab of its own
 			tab.IsCurrent = waiting != ""
 		} else {
-			tab.IsCurrent = waiting == "" && state == s.State
+			tab.IsCurrent = waiting == "" && state == s.State && s.Queued == ""
 		}
 		return tab
 	}
@@ -143,6 +155,10 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 func newFilterView(l *page.Language, s *runsSheet, workflows []string) filterView {
 	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Step: s.Step, Status: s.Status, Period: s.Period,
 		OffersClear: s.filter().IsSet()}
+	if s.WrongField != "" {
+		view.IsWrong = map[string]bool{s.WrongField: true}
+		view.Problem = l.Say("runs.wrong." + s.WrongField)
+	}
 	for _, cause := range runs.RunCauses() {
 		view.Causes = append(view.Causes, causeOption{Cause: cause, Label: l.RunCause(cause), IsSelected: cause == s.Cause})
 	}

@@ -12,12 +12,15 @@ import (
 	"comanda/store/db"
 	"comanda/store/operator"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
 // actPreview is what is read for the confirmation of an act.
 type actPreview struct {
-	Epoch outbox.Epoch // read only for resolve
+	// Only resolve has these.
+	Epoch       outbox.Epoch
+	CanBeResent bool // a ticket that has not happened would be sent
 
 	Report             acts.Report
 	Lines              []orders.OrderLine // of Report.Tickets
@@ -75,7 +78,7 @@ func (p *actPreview) read(v *page.Visit, a *askedAct) error {
 			reads = append(reads, func() error { return p.readQuestions(v, tx) }, func() error { return p.readTargets(v, tx) })
 		}
 		if a.Kind.Name == outbox.ActResolve {
-			reads = append(reads, db.Into(&p.Epoch, tx.Epoch))
+			reads = append(reads, db.Into(&p.Epoch, tx.Epoch), func() error { return p.readResendable(tx) })
 		}
 		return tx.Together(reads...)
 	})
@@ -110,6 +113,25 @@ func (a *askedAct) preview(v *page.Visit) (acts.Report, error) {
 		return lookUps, nil
 	}
 	return r, nil
+}
+
+// readResendable looks for a ticket that is still wanted. A run that has stopped discards its step if that has not happened.
+func (p *actPreview) readResendable(tx *outbox.Tx) error {
+	for _, one := range p.Report.Tickets {
+		t, err := tx.LightTicket(one.ID)
+		if err != nil {
+			return err
+		}
+		gate, err := runs.In(tx).AskStepGate(t)
+		if err != nil {
+			return err
+		}
+		if !gate.Stopped {
+			p.CanBeResent = true
+			break
+		}
+	}
+	return nil
 }
 
 // readLines reads each ticket's customer and amount. Among several, a line leads to the same act for itself alone.

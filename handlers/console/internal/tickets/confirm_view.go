@@ -238,8 +238,11 @@ func newOutcomeFields(v *page.Visit, a *askedAct, p *actPreview) *outcomeFields 
 
 	yes := choice{Value: "yes", Label: l.Say("confirm.yes." + wording), IsChosen: a.Happened == "yes"}
 	no := choice{Value: "no", Label: l.Say("confirm.no." + wording), IsChosen: a.Happened == "no"}
+	if !byHand && !p.CanBeResent {
+		no.Label = l.Say("confirm.no.unwanted")
+	}
 	fields.Answers = []choice{yes, no}
-	if !byHand {
+	if !byHand && p.CanBeResent {
 		retry := choice{Value: "retry", Label: l.Say("confirm.retry.resolve"), IsChosen: a.Happened == "retry"}
 		hasRefund := slices.ContainsFunc(p.Report.Tickets, func(t acts.One) bool { return outbox.IsRefund(t.Effect) })
 		if hasRefund && p.Epoch.Number > 0 { // the retry lifts the hold of a restore, which the gateway's list alone does not justify

@@ -16,7 +16,7 @@ var statuses = []string{"pending", "processing", "review", "dead", "done", "disc
 type railData struct {
 	Names   page.Aggregates
 	Filter  outbox.TicketFilter
-	Waits   string           // narrows the pending tickets: "time" to the scheduled ones, "turn" to those behind another
+	Waits   string           // narrows the pending tickets: "time" to the scheduled ones, "now" to the others, "turn" to those behind another
 	Counts  map[string]int64 // by status, under the other filters
 	Types   []string         // effect types to choose from
 	Tickets []outbox.Ticket
@@ -39,7 +39,8 @@ func (c *Pages) rail(v *page.Visit) error {
 	waits := v.QueryParam("waits")
 	f.Scheduled = waits == "time"
 	f.HeldBack = waits == "turn"
-	narrowsPending := f.Status == outbox.StatusPending && (f.Scheduled || f.HeldBack)
+	f.Unscheduled = waits == "now"
+	narrowsPending := f.Status == outbox.StatusPending && (f.Scheduled || f.HeldBack || f.Unscheduled)
 	if waits != "" && !narrowsPending {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}

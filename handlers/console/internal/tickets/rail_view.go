@@ -152,6 +152,8 @@ func newNarrowedNote(l *page.Language, f outbox.TicketFilter) *narrowedNote {
 	switch {
 	case f.Scheduled:
 		return &narrowedNote{Text: l.Say("rail.only_scheduled"), AllHref: railHref(f)}
+	case f.Unscheduled:
+		return &narrowedNote{Text: l.Say("rail.only_unscheduled"), AllHref: railHref(f)}
 	case f.HeldBack:
 		return &narrowedNote{Text: l.Say("rail.only_held_back"), AllHref: railHref(f)}
 	}

@@ -134,12 +134,8 @@ func newTargetRow(l *page.Language, t acts.Target) targetRow {
 		row.Delivery = t.Guarantee()
 	}
 	isPaused := t.Paused != nil
-	isUp := t.State == outbox.TargetUp
-	switch {
-	case !isUp && t.Cautious():
-		row.ResumeLabel = l.Say("target.try_next")
-	case !isUp, isPaused:
-		row.ResumeLabel = l.Say("target.resume", "Target", l.Target(t.Name))
+	if t.State != outbox.TargetUp {
+		row.ResumeLabel = l.ResumeLabel(t, l.Say("target.resume", "Target", l.Target(t.Name)))
 	}
 	if !isPaused {
 		row.PauseLabel = l.Say("target.pause", "Target", l.Target(t.Name))

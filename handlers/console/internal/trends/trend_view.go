@@ -102,7 +102,8 @@ func (s *trendSheet) facts(l *page.Language) []fact {
 			fact{Label: l.Say("runs.in_state.running"), Value: l.Number(s.runCounts.InState(s.name, workflow.Running) - s.queued.N)},
 			fact{Label: l.Say("runs.in_state.rolling_back"), Value: l.Number(s.runCounts.InState(s.name, workflow.RollingBack))})
 		if s.oldDefinitions > 0 {
-			facts = append(facts, fact{Label: l.Say("trend.old_definition"), Value: l.Number(s.oldDefinitions), Href: runs.ListPath("workflow", s.name)})
+			href := runs.ListPath("workflow", s.name, "cause", "old_definition")
+			facts = append(facts, fact{Label: l.Say("trend.old_definition"), Value: l.Number(s.oldDefinitions), Href: href})
 		}
 		return append(facts, s.queueFacts(l)...)
 	}
