@@ -146,8 +146,15 @@ func (s *session) printReport(r report.Report) error {
 		s.printf(failedColumnNote)
 	}
 	for _, t := range r.ByCurrency {
+		var terms string
 		if t.AnyCredit() {
-			s.printf("takings %s %s: net, less %s sold on credit, plus %s taken off debts and %s in payments\n", t.Takings, t.Currency, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount)
+			terms = fmt.Sprintf(", less %s sold on credit, plus %s taken off debts and %s in payments", t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount)
+		}
+		if rounding := r.RoundingIn(t.Currency); !rounding.IsZero() {
+			terms += fmt.Sprintf(", with %s from rounding cash", rounding)
+		}
+		if terms != "" {
+			s.printf("takings %s %s: net%s\n", t.Takings, t.Currency, terms)
 		}
 	}
 	return cmp.Or(err, s.printTill(r))

@@ -106,3 +106,14 @@ func TestPaymentTakenBackAfterItsClosing(t *testing.T) {
 		"$137.00 short", `data-label="Expected">$60.00<`).lacks("197.00")
 	s.get("/reports/cashiers?span=year&kind=unpayment").wants(200, page.PaperPath(till.Number{Series: mistake.Series, Kind: till.Unpayment, N: 1}))
 }
+
+// Cash is rounded to 0.50, so each of ten sales of 9.60 brings 9.50.
+func TestTakingsHaveCashAsItWasRounded(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	for _, id := range "0123456789" {
+		s.sell(`{"id":"` + string(id) + `","line_items":[{"name":"Pan","price":"9.60"}],"payments":[{"way":"cash"}]}`)
+	}
+	s.get("/day?span=month").wants(200, "<dt>Rounding</dt><dd><b>-$1.00<", "<dt>Takings</dt><dd><b>$95.00<")
+	s.get("/day?span=month&format=csv").wants(200, ",96.00,0.00,0.00,0.00,95.00,")
+}

@@ -95,6 +95,9 @@ func (r *Report) readTill(tx *outbox.Tx) error {
 	for _, c := range slices.Sorted(maps.Keys(totals)) {
 		r.Till = append(r.Till, tillMoney(c, totals[c]))
 	}
+	if err := r.roundTakings(tx); err != nil {
+		return err
+	}
 	closings, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Closing, From: from, Until: to, Limit: math.MaxInt32})
 	for _, e := range slices.Backward(closings) {
 		r.Closings = append(r.Closings, closingOf(e, r.From.Location()))

@@ -257,8 +257,8 @@ func (d *tillDays) checkDay(date string, top views.Total, table report.TillMoney
 			equal(cell, got.String(), want[cell])
 		}
 	}
-	takings := nets["cash"].Add(nets["card"]).Add(nets["transfer"]).Sub(table.Rounding)
+	takings := nets["cash"].Add(nets["card"]).Add(nets["transfer"])
 	equal("takings", top.Takings, takings)
-	equal("net against the table", top.Net, takings.Add(nets["account"]))
+	equal("net against the table", top.Net, takings.Add(nets["account"]).Sub(table.Rounding))
 	return nets
 }

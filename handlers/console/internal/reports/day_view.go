@@ -188,8 +188,14 @@ func newDayFigures(l *page.Language, s *daySheet, t views.Total) []dayFigure {
 		all = append(all,
 			figure("day.on_account", t.OnCredit.Amount, ""),
 			figure("day.column.off_debt", t.OffDebt.Amount, ""),
-			figure("day.column.collected", t.Collected.Amount, ""),
-			figure("day.column.takings", t.Takings, ""))
+			figure("day.column.collected", t.Collected.Amount, ""))
+	}
+	rounding := s.RoundingIn(t.Currency)
+	if !rounding.IsZero() {
+		all = append(all, figure("receipts.column.rounding", rounding.String(), ""))
+	}
+	if t.AnyCredit() || !rounding.IsZero() {
+		all = append(all, figure("day.column.takings", t.Takings, ""))
 	}
 	return all
 }
