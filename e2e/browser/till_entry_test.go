@@ -28,6 +28,60 @@ func TestThousandsAtTheTill(t *testing.T) {
 	d.sees("#last", "Cambio 7.500")
 }
 
+// In Chile 1.000 are a thousand pieces and 1,250 a kilo and a quarter, also where a field is filled in already.
+func TestQuantitiesAtTheTillAreReadAsTheyAreWritten(t *testing.T) {
+	t.Parallel()
+	d := openTillDay(t)
+	d.api(http.MethodPut, "/api/articles/CLAVO", `{"name":"Clavo","price":"10","currency":"CLP"}`)
+	d.api(http.MethodPut, "/api/articles/POROTO", `{"name":"Poroto","price":"8000","currency":"CLP","unit":"kilo"}`)
+	d.api(http.MethodPost, "/api/till/drawer", `{"id":"f","till":"caja 2","kind":"float","amount":"100","currency":"CLP"}`)
+	d.lookLike(t, screen{"counter", 1280, 800, "light", "es-CL"})
+	d.goTo("/till?lang=es-CL")
+	d.scan("1.000*CLAVO")
+	d.sees("#unusual", "1.000")
+	d.press(kb.F2)
+	d.hasTotal("10.000", 1)
+	d.scan("1.125*POROTO")
+	d.sees("#warnings", "¿«1.125» es 1125 o 1,125?")
+	d.scan("1,125*POROTO")
+	d.hasTotal("19.000", 2)
+
+	d.click(t, "#change-line")
+	d.await("the weight in its field", `document.querySelector("#line [name=quantity]")?.value === "1,125"`)
+	d.click(t, "#line .primary")
+	d.await("the form's end", `!document.querySelector("#line")`)
+	d.hasTotal("19.000", 2)
+
+	d.press(kb.F2)
+	d.sees("#payment")
+	d.press("20,000")
+	d.sees("#outcome", "es 20000 o 20?")
+	d.press(kb.F2)
+	d.sees("#payment .wrong", "es 20000 o 20?")
+	d.press("20.000")
+	d.sees("#outcome", "Cambio 1.000")
+	d.press(kb.F2)
+	d.sees("#last", "Cambio 1.000")
+
+	d.goTo("/till/return")
+	d.scan("POROTO")
+	d.sees("#sale", "19.000")
+	d.click(t, "#all")
+	d.sees("#outcome", "19.000")
+	d.click(t, "#back-lines li:last-child input")
+	d.must(t, chromedp.Evaluate(`document.activeElement.select()`, nil))
+	d.press("1.125")
+	d.sees("#outcome", "es 1125 o 1,125?")
+
+	d.goTo("/till/receive")
+	d.scan("POROTO")
+	d.sees("#how-many")
+	d.press("1.000" + kb.Enter)
+	d.sees("#how-many .wrong", "es 1000 o 1?")
+	d.press("1000" + kb.Enter)
+	d.sees("#delivery", "1000")
+}
+
 func TestSecondArticleOfANameAtTheTill(t *testing.T) {
 	t.Parallel()
 	d := openTillDay(t)

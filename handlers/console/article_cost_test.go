@@ -31,7 +31,7 @@ func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
 	s := newShop(t)
 	soap := []string{"name", "Jabón", "price", "17.40", "currency", "MXN", "tax", "16", "department", "=1+1", "cost", "$11,60"}
 	form := s.get("/article").filled(append(soap, "sku", "J")...)
-	s.do("POST", "/article", form).wants(422, "Choose whether this cost includes tax", `value="11,60"`)
+	s.do("POST", "/article", form).wants(422, "Choose whether this cost includes tax", `value="$11,60"`)
 	s.get("/articles").wants(200, "no articles yet")
 	form.Set("costs", "with")
 	s.do("POST", "/article", form).wants(303)
@@ -40,8 +40,8 @@ func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
 
 	p := s.get(page.ArticlePath("J")).wants(200, "Cost with tax", `name="cost" value="11.60"`, `value="with" checked`, "5.00</dd>", "=1+1")
 	p.never("loses money")
-	form = p.filled(append(soap, "shops-costs", "with", "costs", "with", "cost", "1,250")...)
-	s.do("POST", "/article", form).wants(422, "1,250")
+	form = p.filled(append(soap, "shops-costs", "with", "costs", "with", "cost", "1.250")...)
+	s.do("POST", "/article", form).wants(422, "Does “1.250” mean 1250 or 1.25?")
 	form.Set("cost", "23.20")
 	s.do("POST", "/article", form).wants(303)
 	s.get(page.ArticlePath("J")).wants(200, "loses money")

@@ -101,7 +101,7 @@ func TestPricesAreTypedInTheList(t *testing.T) {
 	t.Parallel()
 	s := grocery(t)
 	list := s.get("/articles")
-	s.do("POST", "/articles", list.typed("A", "18", "J", "1,000")).wants(422, "“1,000” is no amount", `value="18"`, "aria-invalid")
+	s.do("POST", "/articles", list.typed("A", "18", "J", "1.000")).wants(422, "Does “1.000” mean 1000 or 1?", `value="18"`, "aria-invalid")
 	s.do("POST", "/articles", list.typed("A", "18", "J", "0")).wants(422, "“Jugo” would be sold for nothing")
 	s.do("POST", "/articles", list.typed("A", "7501000000012")).wants(422, "scanned barcode")
 	s.hasPrices("17.40 0.40 20.00 <nil>")
@@ -184,7 +184,7 @@ func TestDeliveryTakesCostAndPrice(t *testing.T) {
 	send := func(p response, cost, price string) response {
 		return s.do("POST", articles.StockPath, p.filled("quantity", "10", "costs", "with", "cost", cost, "price", price))
 	}
-	send(form, "1,392", "19").wants(422, "“1,392” can't be read as a cost", `value="19"`)
+	send(form, "1,39,2", "19").wants(422, "“1,39,2” can't be read as a cost", `value="19"`)
 	send(form, "139.20", "19").wants(422, "$139.20, above the price of $19.00")
 	send(form, "7501000000012", "19").wants(422, "scanned barcode", `name="cost" id="cost" value=""`)
 	s.hasInStock("A", "0")

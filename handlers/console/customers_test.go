@@ -3,7 +3,6 @@ package console
 import (
 	"net/url"
 	"testing"
-	"time"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/store/outbox"
@@ -40,16 +39,6 @@ func TestCustomerIsAddedAndPays(t *testing.T) {
 	s.get("/customers/shop%2F8").wants(200, "called alike")
 	s.decide("ORD-1")
 	s.get("/customers/CUS-7").wants(200, "No credit limit set", "/orders/ORD-1")
-}
-
-func TestTypedMoney(t *testing.T) {
-	all := library.ReadLanguages(time.UTC)
-	for _, c := range [][3]string{{"es-MX", "$ 1,500", "1500.00"}, {"es-MX", "15,50", "15.50"}, {"es-MX", "1.500,50", "0"}, {"es-MX", "1,50,0", "0"},
-		{"es-MX", "5.000", "0"}, {"es-ES", "1.500", "1500.00"}, {"es-ES", "1.500,5 €", "1500.50"}, {"es-ES", "15.50", "15.50"}} {
-		if got, err := all[c[0]].TypedMoney(c[1], "MXN"); got.String() != c[2] {
-			t.Errorf("%v: %s, %v", c, got, err)
-		}
-	}
 }
 
 func TestPaymentNamesItsOrderAndIsTakenBack(t *testing.T) {

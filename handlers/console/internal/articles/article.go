@@ -23,7 +23,7 @@ type articleEdit struct {
 	SKU, NewSKU string
 	ForgetCodes []string
 	Values      formValues
-	Shown       formValues // what a known one's form had when it was opened
+	Shown       formValues // what a known one's form had when it was opened, with numbers in the API's format
 	Cost        costField  // its text is among the Values
 
 	ID      string // of a new one's form
@@ -58,6 +58,17 @@ func readArticleEdit(f url.Values) (articleEdit, error) {
 		s.NewSKU = code
 	}
 	return s, nil
+}
+
+// readNumbers returns the form with its numbers in the API's format, as add and change take it.
+func (s articleEdit) readNumbers(l *page.Language) (articleEdit, error) {
+	first, err := l.ReadQuantity(s.First, till.Unit(s.Values[till.FieldUnit]))
+	if err != nil {
+		return s, err
+	}
+	s.First = string(first)
+	s.Values, err = s.Values.readNumbers(l)
+	return s, err
 }
 
 // articleRecord is what is read for an article's page.
@@ -140,8 +151,8 @@ func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 	if r.article == nil {
 		s.Values[till.FieldCurrency] = cmp.Or(s.Values[till.FieldCurrency], r.usualCurrency)
 	} else if s.Problem == "" {
-		s.Values = valuesOf(*r.article, r.shop.CostsWithTax)
-		s.Shown = s.Values
+		s.Shown = valuesOf(*r.article, r.shop.CostsWithTax)
+		s.Values = s.Shown.inRegion(v.Lang)
 	}
 	s.Cost.show(r.shop, r.article, s.Problem != "")
 	view := viewArticle(v, r, s)
@@ -175,10 +186,14 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 		sku = ""
 	}
 	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		read, err := s.readNumbers(v.Lang)
+		if err != nil {
+			return err
+		}
 		if s.ID != "" {
-			a, err = s.add(tx, who)
+			a, err = read.add(tx, who)
 		} else {
-			a, replaced, err = s.change(tx, who)
+			a, replaced, err = read.change(tx, who)
 		}
 		if err != nil {
 			return err

@@ -4,7 +4,6 @@ import (
 	"net/url"
 	"strings"
 
-	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store/journal"
@@ -32,7 +31,7 @@ type costField struct {
 }
 
 func readCostField(f url.Values) costField {
-	return costField{Typed: till.Typed(strings.Trim(f.Get("cost"), page.MoneySigns)), Way: f.Get("costs"), Shops: f.Get("shops-costs")}
+	return costField{Typed: till.Typed(strings.TrimSpace(f.Get("cost"))), Way: f.Get("costs"), Shops: f.Get("shops-costs")}
 }
 
 // wayOf is a shop's answer, or "".

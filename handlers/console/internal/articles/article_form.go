@@ -3,6 +3,7 @@ package articles
 import (
 	"cmp"
 	"encoding/json"
+	"maps"
 	"net/url"
 	"strconv"
 	"strings"
@@ -80,8 +81,6 @@ func readValues(form url.Values) formValues {
 			text = strconv.FormatBool(form.Has(input))
 		case f.Kind == till.ListField:
 			text = strings.Join(itemsOf(text), "\n")
-		case f.Name == till.FieldPrice || f.Name == till.FieldCost:
-			text = strings.Trim(text, page.MoneySigns)
 		}
 		values[f.Name] = text
 	}
@@ -89,6 +88,42 @@ func readValues(form url.Values) formValues {
 	staysArchived := form.Get("archived") != "" && form.Get("do") != "restore"
 	values[till.FieldArchived] = strconv.FormatBool(staysArchived || form.Get("do") == "archive")
 	return values
+}
+
+// inRegion writes the numbers as their fields show them.
+func (v formValues) inRegion(l *page.Language) formValues {
+	written := maps.Clone(v)
+	for _, f := range articleFields {
+		if f.Kind == till.NumberField {
+			written[f.Name] = l.Decimal(v[f.Name])
+		}
+	}
+	return written
+}
+
+// readNumbers is the reverse of inRegion.
+func (v formValues) readNumbers(l *page.Language) (formValues, error) {
+	read := maps.Clone(v)
+	for _, f := range articleFields {
+		text := v[f.Name]
+		var number till.Typed
+		var err error
+		switch f.Name {
+		case till.FieldPrice, till.FieldCost:
+			number, err = l.ReadAmount(text, v[till.FieldCurrency])
+		case till.FieldMinimum:
+			number, err = l.ReadQuantity(text, till.Unit(v[till.FieldUnit]))
+		case till.FieldTaxRate, till.FieldFirstTaxRate:
+			number = page.ReadPercent(text)
+		default:
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		read[f.Name] = string(number)
+	}
+	return read, nil
 }
 
 // itemsOf are the lines of a text that are not empty.

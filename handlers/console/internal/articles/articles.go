@@ -62,9 +62,15 @@ func downloadArticles(v *page.Visit, name string, table spreadsheet.Table) error
 
 // articleRefusal returns the sentence and the code of a *till.Refusal. Other errors have neither.
 func articleRefusal(l *page.Language, err error) (string, till.Code) {
+	if question, isQuestion := errors.AsType[page.NumberQuestion](err); isQuestion {
+		return string(question), whichNumber
+	}
 	var r *till.Refusal
 	if !errors.As(err, &r) {
 		return "", ""
 	}
 	return l.SayOr("till.refused."+string(r.Code), r.Why, "Name", r.Name, "Amount", r.Amount), r.Code
 }
+
+// whichNumber is the code that articleRefusal gives a page.NumberQuestion.
+const whichNumber till.Code = "which_number"

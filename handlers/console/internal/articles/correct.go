@@ -43,7 +43,7 @@ func readCorrectionForm(f url.Values) (correctionForm, error) {
 		Subject: till.Subject(f.Get("subject")),
 		ID:      f.Get("id"),
 		Was:     till.Typed(f.Get("was")),
-		Is:      till.Typed(strings.Trim(f.Get("is"), page.MoneySigns)),
+		Is:      till.Typed(strings.TrimSpace(f.Get("is"))),
 		WithTax: f.Get("costs") == costsWithTax,
 		Reason:  f.Get("reason"),
 	}
@@ -135,7 +135,7 @@ func (c *Pages) saveCorrection(v *page.Visit) error {
 		return err
 	}
 	var out journal.Outcome
-	correction, err := s.correction(m, access.VisitorOf(v.Context).Name())
+	correction, err := s.correction(v.Lang, m, access.VisitorOf(v.Context).Name())
 	if err == nil {
 		err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 			out, err = journal.In(tx).CorrectStock(s.SKU, correction)
@@ -153,12 +153,20 @@ func (c *Pages) saveCorrection(v *page.Visit) error {
 }
 
 // correction has the cost without tax.
-func (s correctionForm) correction(m mistyped, who string) (till.StockCorrection, error) {
-	c := till.StockCorrection{Request: till.Request{ID: s.ID, Who: who}, Subject: s.Subject, Seq: &s.Seq, Was: s.Was, Is: s.Is, Reason: s.Reason}
-	if s.Subject != till.OfCost || !s.WithTax {
+func (s correctionForm) correction(l *page.Language, m mistyped, who string) (c till.StockCorrection, err error) {
+	c = till.StockCorrection{Request: till.Request{ID: s.ID, Who: who}, Subject: s.Subject, Seq: &s.Seq, Was: s.Was, Reason: s.Reason}
+	if s.Subject != till.OfCost {
+		c.Is, err = l.ReadQuantity(string(s.Is), m.article.Unit)
+		return c, err
+	}
+	c.Is, err = l.ReadAmount(string(s.Is), string(m.cost.Currency))
+	if err != nil {
+		return c, err
+	}
+	if !s.WithTax {
 		return c, nil
 	}
-	typed, err := s.Is.Cost(m.cost.Currency)
+	typed, err := c.Is.Cost(m.cost.Currency)
 	if err != nil {
 		return c, err
 	}

@@ -3,7 +3,6 @@ package articles
 import (
 	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	"comanda/handlers/console/internal/page"
@@ -49,7 +48,7 @@ func unsavedArticles(tx *outbox.Tx) (int, error) {
 func (c *Pages) importArticles(v *page.Visit, file *page.Upload) error {
 	defer listimport.MakeRoom()()
 	f := file.Fields
-	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: strings.TrimSpace(f.Get("tax")),
+	opt := articlelist.Options{Currency: f.Get("currency"), Decimal: f.Get("decimal"), Shop: f.Get("shop"), Tax: string(page.ReadPercent(f.Get("tax"))),
 		AddTax: f.Get("add-tax") != "", IDs: f.Get("ids"), Costs: f.Get("costs"), Stock: f.Get("stock")}
 	opt.SkipOdd = true
 	var shops []string

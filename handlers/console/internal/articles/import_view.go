@@ -152,7 +152,7 @@ func viewChoices(l *page.Language, list page.ListView[articlelist.Plan], opt art
 	choices := importChoices{
 		IsOpen:     !p.Applied && (hasQuestion || len(p.Faults) > 0),
 		Currency:   opt.Currency,
-		Tax:        opt.Tax,
+		Tax:        l.Decimal(opt.Tax),
 		Decimal:    opt.Decimal,
 		AddsTax:    opt.AddTax,
 		HasColumns: len(list.Layout.Header) > 0,

@@ -105,7 +105,7 @@ func readListing(v *page.Visit, q articleQuery) (s listing, coded bool, err erro
 
 // typedCost writes an article's cost as the shop types it, with the region's decimal mark. It is "" for none.
 func typedCost(l *page.Language, shop till.Shop, a till.Article) string {
-	return strings.Replace(string(shop.TypedCost(a)), ".", l.DecimalMark(), 1)
+	return l.Decimal(string(shop.TypedCost(a)))
 }
 
 // savePrices is POST /articles: the prices that were typed into a page of the list.
@@ -114,7 +114,7 @@ func (c *Pages) savePrices(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	typed, err := readTypedPrices(f)
+	typed, err := readTypedPrices(v.Lang, f)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,11 @@ func (c *Pages) savePrices(v *page.Visit) error {
 	var changed int
 	var atLoss []string
 	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
-		changed, err = stock.In(tx).SetPrices(typed, who)
+		read, err := readPrices(tx, v.Lang, typed)
+		if err != nil {
+			return err
+		}
+		changed, err = stock.In(tx).SetPrices(read, who)
 		if err != nil {
 			return err
 		}
@@ -151,10 +155,7 @@ func (c *Pages) savePrices(v *page.Visit) error {
 
 // namesAtLoss names those of the repriced articles that cost more than they sell for.
 func namesAtLoss(tx *outbox.Tx, typed []stock.TypedPrice) (names []string, err error) {
-	var skus []string
-	for _, t := range typed {
-		skus = append(skus, t.SKU)
-	}
+	skus := codesOf(typed)
 	articles, err := stock.In(tx).ArticlesWith(skus)
 	if err != nil {
 		return nil, err
@@ -168,7 +169,7 @@ func namesAtLoss(tx *outbox.Tx, typed []stock.TypedPrice) (names []string, err e
 }
 
 // readTypedPrices returns the prices that the person has changed. The others may have been changed by another user since.
-func readTypedPrices(f url.Values) ([]stock.TypedPrice, error) {
+func readTypedPrices(l *page.Language, f url.Values) ([]stock.TypedPrice, error) {
 	skus, shown, prices := f["sku"], f["shown"], f["price"]
 	isWhole := len(shown) == len(skus) && len(prices) == len(skus)
 	if !isWhole || len(skus) > articlesOnAPage || !page.IsPlainText(f) {
@@ -176,12 +177,35 @@ func readTypedPrices(f url.Values) ([]stock.TypedPrice, error) {
 	}
 	var typed []stock.TypedPrice
 	for i, sku := range skus {
-		price := strings.Trim(prices[i], page.MoneySigns)
-		if strings.Replace(price, ",", ".", 1) != shown[i] {
+		price := strings.TrimSpace(prices[i])
+		if price != l.Decimal(shown[i]) {
 			typed = append(typed, stock.TypedPrice{SKU: sku, Shown: till.Typed(shown[i]), Price: till.Typed(price)})
 		}
 	}
 	return typed, nil
+}
+
+// readPrices returns the prices in the API's format. It refuses as SetPrices does, with the row in Line.
+func readPrices(tx *outbox.Tx, l *page.Language, typed []stock.TypedPrice) ([]stock.TypedPrice, error) {
+	articles, err := stock.In(tx).ArticlesWith(codesOf(typed))
+	if err != nil {
+		return nil, err
+	}
+	read := slices.Clone(typed)
+	for i, t := range typed {
+		read[i].Price, err = l.ReadAmount(string(t.Price), string(articles[t.SKU].Currency))
+		if err != nil {
+			return nil, &till.Refusal{Code: whichNumber, Line: i + 1, Why: err.Error()}
+		}
+	}
+	return read, nil
+}
+
+func codesOf(typed []stock.TypedPrice) (skus []string) {
+	for _, t := range typed {
+		skus = append(skus, t.SKU)
+	}
+	return skus
 }
 
 // showRefusedPrices shows the page again, with all that was typed.

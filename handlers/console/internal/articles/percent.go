@@ -80,7 +80,7 @@ func (s *percentForm) repricing() (by till.Repricing, err error) {
 		return by, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	by.Step = s.Steps[i]
-	by.Percent, err = till.Typed(s.Percent).Percent()
+	by.Percent, err = page.ReadPercent(s.Percent).Percent()
 	if s.Lowers {
 		by.Percent = by.Percent.Neg()
 	}

@@ -21,7 +21,7 @@ type deliveryForm struct {
 }
 
 func readDeliveryForm(f url.Values) deliveryForm {
-	return deliveryForm{Cost: readCostField(f), Price: till.Typed(strings.Trim(f.Get("price"), page.MoneySigns)), LossSeen: f.Get("loss")}
+	return deliveryForm{Cost: readCostField(f), Price: till.Typed(strings.TrimSpace(f.Get("price"))), LossSeen: f.Get("loss")}
 }
 
 func (d deliveryForm) isEmpty() bool { return d.Cost.Typed == "" && d.Price == "" }

@@ -234,16 +234,35 @@ func (c *Pages) moveStock(v *page.Visit) error {
 // errAboveStock rolls a loss back until the person has confirmed it. More than the shelf holds is mostly a typing error.
 var errAboveStock = errors.New("the loss is above the stock")
 
+// readNumbers returns the form with its numbers in the API's format.
+func (s stockForm) readNumbers(l *page.Language, a till.Article) (read stockForm, err error) {
+	read = s
+	read.Quantity, err = l.ReadQuantity(string(s.Quantity), a.Unit)
+	if err != nil {
+		return read, err
+	}
+	read.Delivery.Cost.Typed, err = l.ReadAmount(string(s.Delivery.Cost.Typed), string(a.Currency))
+	if err != nil {
+		return read, err
+	}
+	read.Delivery.Price, err = l.ReadAmount(string(s.Delivery.Price), string(a.Currency))
+	return read, err
+}
+
 // book returns the movement and its article afterwards, unless there is an objection.
 func (s stockForm) book(tx *outbox.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
 	a, known, err := stock.In(tx).Article(sku)
 	if err != nil {
 		return m, a, objected, err
 	}
-	act := till.StockAction{ID: s.ID, Kind: s.Kind, Quantity: s.Quantity, Mark: &s.Mark, Note: s.Note}
+	read, err := s.readNumbers(l, a)
+	if err != nil {
+		return m, a, objected, err
+	}
+	act := till.StockAction{ID: s.ID, Kind: s.Kind, Quantity: read.Quantity, Mark: &s.Mark, Note: s.Note}
 	s.Recount.addTo(&act)
 	if known { // MoveStock refuses any other
-		objected, err = s.Delivery.addTo(&act, l, a)
+		objected, err = read.Delivery.addTo(&act, l, a)
 	}
 	if err != nil {
 		return m, a, objected, err

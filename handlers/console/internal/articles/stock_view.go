@@ -146,7 +146,7 @@ func (d deliveryForm) view(l *page.Language, a till.Article) *deliveryView {
 		LossSeen:    hiddenIfSet("loss", d.LossSeen),
 		CostLabel:   l.Say("receive.cost." + string(a.Unit)),
 		Cost:        string(d.Cost.Typed),
-		CostStands:  d.Cost.Stands,
+		CostStands:  l.Decimal(d.Cost.Stands),
 		Price:       string(d.Price),
 		PriceStands: quantity(l, a.Price, ""),
 	}

@@ -67,7 +67,7 @@ func (s *taxForm) reckon(v *page.Visit) error {
 		return nil
 	}
 	patch := till.ArticlePatch{CostsWithTax: s.Shop.CostsWithTax}
-	patch.Set(till.FieldTaxRate, s.Rate)
+	patch.Set(till.FieldTaxRate, string(page.ReadPercent(s.Rate)))
 	for _, was := range articles {
 		now, err := patch.Apply(was)
 		if problem, code := articleRefusal(v.Lang, err); code != "" {
@@ -121,7 +121,7 @@ func (s *taxForm) save(tx *outbox.Tx, piece []bulkChange, who string) error {
 	for i, c := range piece {
 		skus[i] = c.was.SKU
 	}
-	if _, err := stock.In(tx).SetTaxRate(skus, till.Typed(s.Rate), s.Shop, who); err != nil {
+	if _, err := stock.In(tx).SetTaxRate(skus, page.ReadPercent(s.Rate), s.Shop, who); err != nil {
 		return err
 	}
 	if !s.AsksWay {

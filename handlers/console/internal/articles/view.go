@@ -1,8 +1,6 @@
 package articles
 
 import (
-	"strings"
-
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
@@ -106,7 +104,7 @@ func valueText(l *page.Language, kind till.FieldKind, text string) string {
 	case text == "":
 		return "–"
 	case kind == till.NumberField:
-		return strings.Replace(text, ".", l.DecimalMark(), 1)
+		return l.Decimal(text)
 	case kind == till.FlagField && text == "true":
 		return l.Say("article.yes")
 	case kind == till.FlagField:

@@ -19,7 +19,7 @@ import (
 type customerForm struct {
 	New                             bool
 	ID, Name, Mode, Limit, Currency string
-	Wrong                           string // the id of the form's error
+	Wrong                           string // the form's error
 }
 
 // change reads the form, and sets f.Wrong if it is not valid.
@@ -29,16 +29,16 @@ func (f *customerForm) change(l *page.Language) acts.CustomerChange {
 		c.Customer = f.Name
 	}
 	if c.Check() != nil {
-		f.Wrong = "customer.wrong.name"
+		f.Wrong = l.Say("customer.wrong.name")
 	}
 	if f.Limit == "" {
 		return c
 	}
-	limit, err := l.TypedMoney(f.Limit, f.Currency)
+	limit, err := l.ReadMoney(f.Limit, f.Currency)
 	if _, known := order.Digits(f.Currency); !known {
-		f.Wrong = "customer.wrong.currency"
+		f.Wrong = l.Say("customer.wrong.currency")
 	} else if err != nil {
-		f.Wrong = "customer.wrong.limit"
+		f.Wrong = page.QuestionOr(err, l.Say("customer.wrong.limit"))
 	}
 	c.Limit = limit.String()
 	return c
@@ -83,7 +83,7 @@ func showWrongForm(v *page.Visit, f customerForm) error {
 	// The form depends on the box's uses, which a visit reads in its first transaction. If that fails, the last known
 	// uses serve, so that the visitor keeps what was typed.
 	_ = v.View(func(*outbox.Tx) error { return nil })
-	view := wrongFormView{Error: v.Lang.Say(f.Wrong), Form: newCustomerFormView(v, f)}
+	view := wrongFormView{Error: f.Wrong, Form: newCustomerFormView(v, f)}
 	return v.Show(http.StatusUnprocessableEntity, "customer_form", page.Sheet{Title: v.Lang.Say("customer.change"), Path: "/customers", Body: view})
 }
 
@@ -106,7 +106,7 @@ type postingSheet struct {
 	Of            shop.CustomerCredit
 	Open          []shop.OpenOrder // that a payment may name
 	Before, After string           // balances
-	Wrong         string           // the id of the form's error
+	Wrong         string           // the form's error
 	Noted         bool             // its id was used already
 }
 
@@ -130,15 +130,15 @@ func (c *Pages) confirmPosting(v *page.Visit) error {
 		return postingRefusal(err)
 	}
 	read := s.Posting
-	amount, err := v.Lang.TypedMoney(s.Amount, s.Currency)
+	amount, err := v.Lang.ReadMoney(s.Amount, s.Currency)
 	read.Amount = amount.String()
 	status := http.StatusUnprocessableEntity
 	if err != nil || read.Check() != nil {
-		s.Wrong = "posting.wrong"
+		s.Wrong = page.QuestionOr(err, v.Lang.Say("posting.wrong"))
 	} else if s.Order != "" && !s.Noted {
 		err := v.View(func(tx *outbox.Tx) error { return shop.In(tx).CheckOwed(s.Of.ID, s.Order, read.Amount, s.Currency) })
 		if errors.Is(err, shop.ErrNotOwed) {
-			s.Wrong = "posting.not_owed"
+			s.Wrong = v.Lang.Say("posting.not_owed")
 		} else if err != nil {
 			return err
 		}

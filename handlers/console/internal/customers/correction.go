@@ -63,7 +63,7 @@ func (c *Pages) correctionPage(v *page.Visit) error {
 	return showCorrection(v, v.QueryParam("charge"), correctionFormView{}, "")
 }
 
-// showCorrection shows the charge as it stands now, with what was typed. wrong is the id of the form's error, or "".
+// showCorrection shows the charge as it stands now, with what was typed. wrong is the form's error, or "".
 func showCorrection(v *page.Visit, seq string, form correctionFormView, wrong string) error {
 	charge, err := readCharge(v, seq)
 	if err != nil {
@@ -84,7 +84,7 @@ func showCorrection(v *page.Visit, seq string, form correctionFormView, wrong st
 	status := http.StatusOK
 	if wrong != "" {
 		status = http.StatusUnprocessableEntity
-		view.Error = v.Lang.Say(wrong)
+		view.Error = wrong
 	}
 	return v.Show(status, "correction", page.Sheet{Path: "/customers", Body: view})
 }
@@ -111,9 +111,9 @@ func (c *Pages) correctCharge(v *page.Visit) error {
 		return err
 	}
 	typed := correctionFormView{Amount: form.Get("amount"), Note: form.Get("note")}
-	amount, err := v.Lang.TypedMoney(typed.Amount, charge.Currency)
+	amount, err := v.Lang.ReadMoney(typed.Amount, charge.Currency)
 	if err != nil {
-		return showCorrection(v, form.Get("charge"), typed, "correction.wrong.amount")
+		return showCorrection(v, form.Get("charge"), typed, page.QuestionOr(err, v.Lang.Say("correction.wrong.amount")))
 	}
 	correction := till.CashCorrection{
 		Request: till.Request{ID: form.Get("id"), Who: access.VisitorOf(v.Context).Name()},
@@ -128,7 +128,7 @@ func (c *Pages) correctCharge(v *page.Visit) error {
 	})
 	refusal, isRefused := errors.AsType[*till.Refusal](err)
 	if isRefused {
-		return showCorrection(v, form.Get("charge"), typed, cmp.Or(correctionErrors[refusal.Code], "error.form"))
+		return showCorrection(v, form.Get("charge"), typed, v.Lang.Say(cmp.Or(correctionErrors[refusal.Code], "error.form")))
 	}
 	if err != nil {
 		return err

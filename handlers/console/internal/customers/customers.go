@@ -119,7 +119,7 @@ func (c *Pages) customer(v *page.Visit) error {
 	}
 	s.Form.ID, s.Form.Name, s.Form.Mode = s.ID, s.Name, s.Mode
 	if len(s.Lines) > 0 {
-		s.Form.Limit, s.Form.Currency = strings.Replace(s.Lines[0].Limit, ".", v.Lang.DecimalMark(), 1), s.Lines[0].Currency
+		s.Form.Limit, s.Form.Currency = v.Lang.Decimal(s.Lines[0].Limit), s.Lines[0].Currency
 	}
 	return v.Show(http.StatusOK, "customer", page.Sheet{Title: page.Visible(s.Label()), Body: newCustomerView(v, s)})
 }

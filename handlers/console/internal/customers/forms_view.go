@@ -115,7 +115,7 @@ func newPostingView(l *page.Language, s postingSheet) postingView {
 	case s.Noted:
 		view.IsUsed = true
 	case s.Wrong != "":
-		view.Error = l.Say(s.Wrong)
+		view.Error = s.Wrong
 		view.Form = newPostingFormView(l, s)
 	default:
 		view.Confirmation = &confirmationView{

@@ -2,6 +2,7 @@ package orders
 
 import (
 	"cmp"
+	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -120,14 +121,24 @@ func keepFields(sent url.Values, known *regexp.Regexp) url.Values {
 	return kept
 }
 
-func (s *moneySheet) act(amount string) acts.MoneyAction {
+// act is the form's act without its amount and its articles.
+func (s *moneySheet) act() acts.MoneyAction {
 	get := s.Fields.Get
 	a := shop.MoneyAction{OrderID: s.OrderID, ID: get("id"), Do: s.Do, Question: get("question"), Return: get("return"), Refund: page.RowID(get("refund")),
-		With: page.RowID(get("with")), Amount: amount, Way: book.Way(get("way")), Reference: strings.TrimSpace(get("reference"))}
-	for i, article := range s.Articles {
-		a.Lines = appendTyped(a.Lines, s.Fields, i, article.SKU)
-	}
+		With: page.RowID(get("with")), Way: book.Way(get("way")), Reference: strings.TrimSpace(get("reference"))}
 	return acts.MoneyAction{MoneyAction: a}
+}
+
+// actWithLines adds the articles whose quantities were typed.
+func (s *moneySheet) actWithLines(l *page.Language) (a acts.MoneyAction, err error) {
+	a = s.act()
+	for i, article := range s.Articles {
+		a.Lines, err = appendTyped(l, a.Lines, s.Fields, i, article.SKU)
+		if err != nil {
+			return a, err
+		}
+	}
+	return a, nil
 }
 
 // moneyForm is GET /money. The act's id stands in the address from the first step on, so that Back, a reload and a second
@@ -156,7 +167,7 @@ func (c *Pages) moneyForm(v *page.Visit) error {
 
 // refuseInDoubt says before the form is filled in that a return can't be paid another way while its refund is in doubt.
 func (s *moneySheet) refuseInDoubt(v *page.Visit) error {
-	trial := s.act("")
+	trial := s.act()
 	trial.Way, trial.Reference = book.ByCash, ""
 	_, err := trial.Carry(v.Request().Context(), v.Site.DB, true)
 	refused := acts.PartRefusal(err)
@@ -168,9 +179,16 @@ func (s *moneySheet) refuseInDoubt(v *page.Visit) error {
 }
 
 func (s *moneySheet) preview(v *page.Visit) error {
-	l, a := v.Lang, s.act("")
+	l := v.Lang
+	a, err := s.actWithLines(l)
+	if err != nil {
+		return err
+	}
 	if typed := s.Fields.Get("amount"); typed != "" {
-		amount, err := l.TypedMoney(typed, s.Currency)
+		amount, err := l.ReadMoney(typed, s.Currency)
+		if errors.As(err, new(page.NumberQuestion)) {
+			return err
+		}
 		if err != nil {
 			return &shop.PartRefusal{Code: "amount"}
 		}
@@ -183,7 +201,7 @@ func (s *moneySheet) preview(v *page.Visit) error {
 	s.Plan, s.Will, s.Warnings = &plan, s.outcome(l, "money.will.", plan), l.WaitTexts(plan.Waits)
 	s.Details = detailsOf(l, a.Way, a.Reference)
 	for _, line := range a.Lines {
-		s.Details = append(s.Details, string(line.Quantity)+" × "+s.Named.Articles.Of(line.SKU))
+		s.Details = append(s.Details, l.Decimal(string(line.Quantity))+" × "+s.Named.Articles.Of(line.SKU))
 	}
 	if !plan.ToAccount.IsZero() {
 		s.Warnings = append(s.Warnings, l.Say("refund.will_split", "Debt", l.Amount(plan.ToAccount.String(), s.Currency), "Out", l.Amount(plan.Amount.Sub(plan.ToAccount).String(), s.Currency)))
@@ -252,7 +270,10 @@ func (c *Pages) actOnMoney(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	a := s.act("")
+	a, err := s.actWithLines(v.Lang)
+	if err != nil {
+		return refuseMoneyAct(v, s, err)
+	}
 	if s.Fields.Has("amount") {
 		a.Amount = shown.String()
 	}
@@ -273,7 +294,7 @@ func refuseMoneyAct(v *page.Visit, s *moneySheet, err error) error {
 	if err != nil {
 		return err
 	}
-	pairs := []any{"SKU", s.Named.Articles.Of(r.SKU), "Left", r.Left, "Sum", v.Lang.Amount(cmp.Or(r.Left, s.Left.String()), s.Currency)}
+	pairs := []any{"SKU", s.Named.Articles.Of(r.SKU), "Left", v.Lang.Decimal(r.Left), "Sum", v.Lang.Amount(cmp.Or(r.Left, s.Left.String()), s.Currency)}
 	word := "money.wrong." + r.Code
 	if r.Code == "amount" && s.Do == book.ActCancel {
 		word = "money.wrong.cancel_amount"

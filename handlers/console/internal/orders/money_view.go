@@ -80,7 +80,6 @@ type quantityField struct {
 	Hint    string
 	SKU     string // "" if it is not shown
 	Value   string
-	Max     string
 }
 
 type amountField struct {
@@ -197,9 +196,8 @@ func newMoneyArticleFields(l *page.Language, s *moneySheet) *moneyArticleFields 
 		fields.Quantities = append(fields.Quantities, quantityField{
 			Name:    quantityName(i),
 			Article: s.Named.Articles.Of(a.SKU),
-			Hint:    l.Say("refund.up_to", "Left", a.Left.Short().String()),
+			Hint:    l.Say("refund.up_to", "Left", l.Decimal(a.Left.Short().String())),
 			Value:   s.Fields.Get(quantityName(i)),
-			Max:     a.Left.String(),
 		})
 	}
 	return fields

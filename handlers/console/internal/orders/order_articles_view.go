@@ -47,7 +47,7 @@ func newArticlesView(l *page.Language, p *orderForPeople) *articlesView {
 
 func newArticleLine(l *page.Language, line orderedLine, currency string) articleLine {
 	view := articleLine{
-		Quantity: line.Quantity.String(),
+		Quantity: l.Decimal(line.Quantity.String()),
 		Name:     cmp.Or(line.Name, line.SKU),
 		Total:    optionalAmount(l, line.Total, currency),
 	}
@@ -69,10 +69,10 @@ func newArticleLine(l *page.Language, line orderedLine, currency string) article
 		add(l.Say("order.came_back", "Back", line.Back))
 	}
 	if line.Removed != "" {
-		add(l.Say("order.removed", "Quantity", line.Removed))
+		add(l.Say("order.removed", "Quantity", l.Decimal(line.Removed)))
 	}
 	if line.Added != "" {
-		add(l.Say("order.added", "Quantity", line.Added))
+		add(l.Say("order.added", "Quantity", l.Decimal(line.Added)))
 	}
 	return view
 }

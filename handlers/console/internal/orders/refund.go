@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
 	"comanda/schema/money"
+	"comanda/schema/till"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -45,8 +46,7 @@ func (s *refundSheet) changePath() string { return "/refund?" + s.Fields.Encode(
 
 // amountAlonePath leads to the form for a refund that names no article.
 func amountAlonePath(l *page.Language, orderID string, amount money.Amount) string {
-	typed := strings.Replace(amount.String(), ".", l.DecimalMark(), 1)
-	return "/refund?" + url.Values{"order": {orderID}, "amount": {typed}}.Encode()
+	return "/refund?" + url.Values{"order": {orderID}, "amount": {l.Decimal(amount.String())}}.Encode()
 }
 
 func readRefund(v *page.Visit, sent url.Values) (*refundSheet, error) {
@@ -90,42 +90,52 @@ var refundField = regexp.MustCompile(`^(order|id|amount|shipping|restock|way|ref
 
 // takeAll fills the form with all that is left.
 func (s *refundSheet) takeAll(l *page.Language) {
-	s.Fields.Set("amount", strings.Replace(s.Back.Left, ".", l.DecimalMark(), 1))
+	s.Fields.Set("amount", l.Decimal(s.Back.Left))
 	for i, a := range s.Back.Articles {
-		s.Fields.Set(quantityName(i), string(a.Left))
+		s.Fields.Set(quantityName(i), l.Decimal(string(a.Left)))
 	}
 }
 
-func (s *refundSheet) part(amount string) shop.NewPart {
-	n := shop.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor,
+func (s *refundSheet) part(l *page.Language, amount string) (n shop.NewPart, err error) {
+	n = shop.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor,
 		Way: book.Way(s.Fields.Get("way")), Reference: strings.TrimSpace(s.Fields.Get("reference"))}
 	for i, a := range s.Back.Articles {
-		n.Lines = appendTyped(n.Lines, s.Fields, i, a.SKU)
+		n.Lines, err = appendTyped(l, n.Lines, s.Fields, i, a.SKU)
+		if err != nil {
+			return n, err
+		}
 	}
-	return n
+	return n, nil
 }
 
 // typedPart is the part that the form asks for. Without an amount it has the order's prices propose one.
-func (s *refundSheet) typedPart(l *page.Language) shop.NewPart {
+func (s *refundSheet) typedPart(l *page.Language) (shop.NewPart, error) {
 	typed := strings.TrimSpace(s.Fields.Get("amount"))
 	if typed == "" {
-		n := s.part("")
+		n, err := s.part(l, "")
 		n.Shipping = s.Fields.Has("shipping")
-		return n
+		return n, err
 	}
-	amount, _ := l.TypedMoney(typed, s.Back.Currency) // an unreadable one is 0, which is refused
-	return s.part(amount.String())
+	amount, err := l.ReadMoney(typed, s.Back.Currency)
+	if errors.As(err, new(page.NumberQuestion)) {
+		return shop.NewPart{}, err
+	}
+	return s.part(l, amount.String()) // an unreadable one is 0, which is refused
 }
 
 // quantityName names the field for the quantity of the order's article number i.
 func quantityName(i int) string { return "q" + strconv.Itoa(i) }
 
 // appendTyped adds the order's article number i to lines, if the form has a quantity for it.
-func appendTyped(lines []shop.PartLine, form url.Values, i int, sku string) []shop.PartLine {
-	if typed := strings.TrimSpace(form.Get(quantityName(i))); strings.Trim(typed, "0.") != "" {
-		return append(lines, shop.PartLine{SKU: sku, Quantity: json.Number(typed)})
+func appendTyped(l *page.Language, lines []shop.PartLine, form url.Values, i int, sku string) ([]shop.PartLine, error) {
+	quantity, err := l.ReadQuantity(form.Get(quantityName(i)), till.Kilo) // an order does not name its units
+	if err != nil {
+		return nil, err
 	}
-	return lines
+	if strings.Trim(string(quantity), "0.") == "" {
+		return lines, nil
+	}
+	return append(lines, shop.PartLine{SKU: sku, Quantity: json.Number(quantity)}), nil
 }
 
 // noGatewayWord chooses the warning about a refund for which there is no gateway.
@@ -160,7 +170,7 @@ func (s *refundSheet) describe(l *page.Language, plan acts.PartReport) {
 	s.Will = l.Say(word, "Sum", l.Amount(p.Amount, s.Back.Currency), "Debt", l.Amount(p.ToAccount, s.Back.Currency),
 		"Out", l.Amount(p.Money(), s.Back.Currency))
 	for _, line := range p.Lines {
-		s.Details = append(s.Details, string(line.Quantity)+" × "+s.Order.Articles.Of(line.SKU))
+		s.Details = append(s.Details, l.Decimal(string(line.Quantity))+" × "+s.Order.Articles.Of(line.SKU))
 	}
 	if plan.Proposal != nil && !plan.Proposal.Shipping.IsZero() {
 		s.Details = append(s.Details, l.Say("order.shipping")+" "+l.Amount(plan.Proposal.Shipping.String(), s.Back.Currency))
@@ -199,7 +209,11 @@ func (c *Pages) refundForm(v *page.Visit) error {
 		return v.Back(s.changePath() + "&step=check")
 	}
 	if step != "" {
-		plan, err := acts.GiveBack(v.Request().Context(), c.DB, s.typedPart(v.Lang), true)
+		part, err := s.typedPart(v.Lang)
+		if err != nil {
+			return refuseRefund(v, s, err)
+		}
+		plan, err := acts.GiveBack(v.Request().Context(), c.DB, part, true)
 		if err != nil {
 			return refuseRefund(v, s, err)
 		}
@@ -219,7 +233,10 @@ func (c *Pages) giveBack(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	n := s.part(form.Get("confirmed"))
+	n, err := s.part(v.Lang, form.Get("confirmed"))
+	if err != nil {
+		return refuseRefund(v, s, err)
+	}
 	n.Who, n.Reason = v.Who(), strings.TrimSpace(form.Get("reason"))
 	r, err := acts.GiveBack(v.Request().Context(), c.DB, n, false)
 	if err != nil {
@@ -251,6 +268,8 @@ func (c *Pages) giveBack(v *page.Visit) error {
 func formRefusal(fields url.Values, err error) (*shop.PartRefusal, error) {
 	r := acts.PartRefusal(err)
 	switch {
+	case errors.As(err, new(page.NumberQuestion)):
+		return &shop.PartRefusal{Code: "which_number", Why: err.Error()}, nil
 	case errors.As(err, new(acts.Problem)):
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form", Detail: err.Error()}
 	case r == nil:
@@ -273,7 +292,8 @@ func refuseRefund(v *page.Visit, s *refundSheet, err error) error {
 	if r.Code == "amount" && r.SKU != "" {
 		r.Code = "unpriced"
 	}
-	s.Wrong = v.Lang.Say("refund.wrong."+r.Code, "SKU", s.Order.Articles.Of(r.SKU), "Left", r.Left, "Sum", v.Lang.Amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
+	s.Wrong = v.Lang.SayOr("refund.wrong."+r.Code, r.Why, "SKU", s.Order.Articles.Of(r.SKU), "Left", v.Lang.Decimal(r.Left),
+		"Sum", v.Lang.Amount(cmp.Or(r.Left, s.Back.Left), s.Back.Currency))
 	return v.Show(http.StatusUnprocessableEntity, "refund", page.Sheet{Body: newRefundView(v, s), Path: s.changePath()})
 }
 

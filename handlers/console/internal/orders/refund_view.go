@@ -152,9 +152,8 @@ func newRefundArticleFields(l *page.Language, s *refundSheet) *refundArticleFiel
 		field := quantityField{
 			Name:    quantityName(i),
 			Article: page.Visible(cmp.Or(a.Name, a.SKU)),
-			Hint:    l.Say("refund.up_to", "Left", a.Left.String()),
+			Hint:    l.Say("refund.up_to", "Left", l.Decimal(a.Left.String())),
 			Value:   s.Fields.Get(quantityName(i)),
-			Max:     a.Left.String(),
 		}
 		if a.Price != "" {
 			field.Hint += " · " + l.Say("order.unit_price", "Sum", l.Amount(a.Price, s.Order.Currency))

@@ -70,7 +70,7 @@ func newSaleContent(l *page.Language, s *mappedSale) *saleContent {
 	}
 	for _, line := range s.Read.Order.Lines {
 		total := optionalAmount(l, line.Sold.Total, s.Currency)
-		content.Lines = append(content.Lines, saleLine{Quantity: line.Amount(), SKU: line.SKU, Name: line.Sold.Name, Total: total})
+		content.Lines = append(content.Lines, saleLine{Quantity: l.Decimal(line.Amount()), SKU: line.SKU, Name: line.Sold.Name, Total: total})
 	}
 	return content
 }

@@ -136,7 +136,7 @@ func (s *slipSheet) adjustments() []sumRow {
 }
 
 func newSlipLine(l *page.Language, line shop.SoldLine, currency string) slipLine {
-	view := slipLine{Quantity: line.Quantity.String(), Name: cmp.Or(line.Name, line.SKU), Total: optionalAmount(l, line.Total, currency)}
+	view := slipLine{Quantity: l.Decimal(line.Quantity.String()), Name: cmp.Or(line.Name, line.SKU), Total: optionalAmount(l, line.Total, currency)}
 	discount := page.LineDiscount(line)
 	totalSaysAll := line.Price == line.Total && discount == ""
 	if line.Price == "" || totalSaysAll {
@@ -163,7 +163,7 @@ func newSlipRefund(s *slipSheet, r receipt.Refund) slipRefund {
 		view.State += " " + l.Say("slip.way."+r.Way)
 	}
 	for _, line := range r.Lines {
-		view.Lines = append(view.Lines, slipLine{Quantity: line.Quantity.String(), Name: s.Articles.Of(line.SKU)})
+		view.Lines = append(view.Lines, slipLine{Quantity: l.Decimal(line.Quantity.String()), Name: s.Articles.Of(line.SKU)})
 	}
 	return view
 }

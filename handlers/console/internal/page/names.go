@@ -24,8 +24,7 @@ func (l *Language) ArticlePrice(a till.Article) string {
 
 // Shelf writes a quantity with the region's decimal mark.
 func (l *Language) Shelf(n money.Amount, unit till.Unit) string {
-	mark := strings.Trim(l.numbers.Sprintf("%.1f", 0.0), "0")
-	return strings.NewReplacer(".", mark, "-", "−").Replace(n.String()) + map[till.Unit]string{till.Kilo: "\u00a0kg"}[unit]
+	return strings.Replace(l.Decimal(n.String()), "-", "−", 1) + map[till.Unit]string{till.Kilo: "\u00a0kg"}[unit]
 }
 
 // Owes says a balance in words, since its sign would be misread.

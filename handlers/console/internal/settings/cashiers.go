@@ -85,7 +85,7 @@ func (c *Pages) setRights(v *page.Visit) error {
 	if access.CheckName(cashier.Name) != "" {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	rights, err := till.ReadRights(till.Typed(f.Get("max_discount")), f["granted"])
+	rights, err := till.ReadRights(page.ReadPercent(f.Get("max_discount")), f["granted"])
 	if err != nil {
 		return refuseAccess(v, cashiersPath, page.AccessFault("rights.bad"))
 	}

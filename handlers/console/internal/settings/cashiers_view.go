@@ -85,7 +85,7 @@ func newPINForm(l *page.Language, s login.Seller, password *PasswordPrompt) pinF
 }
 
 func newRightsForm(l *page.Language, s login.Seller) rightsForm {
-	form := rightsForm{Field: "user", Name: s.Name, MaxDiscount: s.Rights.MaxDiscount.String()}
+	form := rightsForm{Field: "user", Name: s.Name, MaxDiscount: l.Decimal(s.Rights.MaxDiscount.String())}
 	if s.IsToken {
 		form.Field = "token"
 	}

@@ -138,9 +138,10 @@ func (c *Pages) setLimit(v *page.Visit) error {
 		return outbox.ErrNotFound
 	}
 	s := limitForm{Amount: f.Get("amount"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
-	most, err := v.Lang.TypedMoney(s.Amount, s.Currency)
+	most, err := v.Lang.ReadMoney(s.Amount, s.Currency)
 	if err != nil || most.Sign() <= 0 {
-		return showStep(v, http.StatusUnprocessableEntity, stepView{Step: "limit", Error: v.Lang.Say("step.bad_limit"), Limit: &s})
+		problem := page.QuestionOr(err, v.Lang.Say("step.bad_limit"))
+		return showStep(v, http.StatusUnprocessableEntity, stepView{Step: "limit", Error: problem, Limit: &s})
 	}
 	var result setup.Result
 	if err = confirmSetting(v, f); err == nil {

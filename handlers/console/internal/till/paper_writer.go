@@ -56,5 +56,5 @@ func (w paperWriter) bareUnlessZero(a money.Amount) string {
 
 // decimal writes a quantity or a rate.
 func (w paperWriter) decimal(a money.Amount) string {
-	return strings.Replace(a.String(), ".", w.words.DecimalMark(), 1)
+	return w.words.Decimal(a.String())
 }

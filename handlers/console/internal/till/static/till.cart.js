@@ -1,6 +1,6 @@
 // The cart of the page Sell: its dialogs and its rows. booking/cart.mjs keeps its lines.
 import { Cart, isCountable } from "./booking/cart.mjs";
-import { api, button, byId, complain, device, figure, h, isZero, measure, moment, newKey, say, signOf, tab, till } from "./till.js";
+import { api, button, byId, complain, device, figure, h, isZero, measure, moment, newKey, numbers, say, signOf, tab, till } from "./till.js";
 import { ask, goHome, quiet, textField } from "./till.input.js";
 import { booking, showLast, voids } from "./till.acts.js";
 import { confirmUnusual } from "./till.unusual.js";
@@ -31,9 +31,12 @@ export const pressed = (job) => () => booking.isPending || queue(job);
 // addLine returns true, which tells a dialog's caller that the cashier has not left it.
 const addLine = (line) => cart.add(line).then(() => true);
 
-// addArticle puts an article into the cart. much may have its quantity or its amount; the cashier is asked for what lacks.
+// addArticle puts an article into the cart. much may have its quantity or its amount, as typed; the cashier is asked for
+// what lacks.
 export async function addArticle(a, much = {}) {
-  const line = { sku: a.sku, name: a.name, unit: a.unit, ...much };
+  const line = { sku: a.sku, name: a.name, unit: a.unit };
+  if (much.quantity) line.quantity = numbers.readQuantity(much.quantity, a.unit);
+  if (much.amount) line.amount = numbers.readAmount(much.amount);
   const weigh = a.unit === "kilo" && !much.quantity && !much.amount;
   if (!weigh && !line.amount) line.quantity ??= "1";
   if (weigh || a.price === null) {
@@ -50,7 +53,7 @@ export async function addArticle(a, much = {}) {
 
 const priceField = (l, need) => ({ name: "price", label: l.unit === "kilo" ? say("till.sell.kilo_price") : say("till.sell.price"), value: l.price, hint: l.listed, money: true, need });
 const weightFields = (l) => [
-  { name: "quantity", label: say("till.sell.kilos"), value: l.quantity, number: true },
+  { name: "quantity", label: say("till.sell.kilos"), value: l.quantity, unit: "kilo" },
   { name: "amount", label: say("till.sell.worth"), value: l.amount, money: true },
 ];
 // weightOf takes the weight or the amount. If both are filled in, the one that was changed counts.
@@ -59,29 +62,38 @@ function weightOf({ quantity, amount }, before) {
   return amount && (!quantity || amount !== before.amount) ? { amount, quantity: "" } : { quantity, amount: "" };
 }
 
+/**
+ * @param {string} typed
+ * @param {"%" | ""} off The cashier's choice of a percentage or an amount.
+ */
+function readDiscount(typed, off) {
+  const isPercent = off === "%" || typed.endsWith("%");
+  return isPercent ? numbers.readPercent(typed) + "%" : numbers.readAmount(typed);
+}
+
 export function changeLine(id) {
   const l = cart.line(id);
   return l && ask({
     id: "line", title: l.name, onScan: scanned,
     fields: [
-      ...(l.unit === "kilo" ? weightFields(l) : [{ name: "quantity", label: say("till.sell.quantity"), value: l.quantity, number: true, need: true }]),
+      ...(l.unit === "kilo" ? weightFields(l) : [{ name: "quantity", label: say("till.sell.quantity"), value: l.quantity, unit: l.unit, need: true }]),
       priceField(l, !l.sku),
-      { name: "discount", label: say("till.sell.discount"), value: l.discount?.replace("%", ""), money: true },
+      { name: "discount", label: say("till.sell.discount"), value: l.discount?.replace("%", ""), number: true },
       { name: "off", label: say("till.sell.discount"), value: !l.discount || l.discount.endsWith("%") ? "%" : "", choices: [["%", say("till.sell.per_cent")], ["", say("till.sell.amount_off")]] },
     ],
     submit: ({ off, discount, ...v }) => cart.replace({
-      ...l, ...v, ...(l.unit === "kilo" && weightOf(v, l)), discount: discount && (discount.endsWith("%") ? discount : discount + off),
+      ...l, ...v, ...(l.unit === "kilo" && weightOf(v, l)), discount: discount && readDiscount(discount, off),
     }),
   });
 }
 
-const taxField = () => ({ name: "tax_rate", label: say("till.sell.tax"), value: device.get("tax") ?? "", hint: "0", number: true });
+const taxField = () => ({ name: "tax_rate", label: say("till.sell.tax"), value: device.get("tax") ?? "", hint: "0", percent: true });
 
 export const freeLine = (much = {}) => ask({
   id: "free", title: say("till.sell.free"), lead: say("till.sell.free_lead"), onScan: scanned,
   fields: [
     priceField({}, true), { name: "name", label: say("till.sell.name"), hint: say("till.sell.sundry") },
-    { name: "quantity", label: say("till.sell.quantity"), value: much.quantity ?? "1", number: true, need: true }, taxField(),
+    { name: "quantity", label: say("till.sell.quantity"), typed: much.quantity ?? "1", unit: "kilo", need: true }, taxField(),
   ],
   submit: (v) => addLine({ unit: "piece", ...v, name: v.name || say("till.sell.sundry") }).then(() => device.set("tax", v.tax_rate)).then(() => true),
 });

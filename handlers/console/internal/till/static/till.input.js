@@ -1,6 +1,6 @@
 // How a cashier puts things in: keys, scanners, the keypad and dialogs.
 // A scanner is a fast keyboard that ends with Enter, so Enter books nothing. F2 or a press on the button does.
-import { button, byId, figure, fill, h, newest, say, sleep, till, typedAmount } from "./till.js";
+import { button, byId, figure, fill, h, newest, numbers, say, sleep, till } from "./till.js";
 
 export const touchy = matchMedia("(pointer: coarse)").matches;
 const dialogs = []; // the open ones, the topmost last
@@ -94,25 +94,52 @@ export function modal({ id, title, firm }, ...children) {
   return { dialog, end, result };
 }
 
-export function fieldRow({ name, label, value = "", money, number = money, choices, hint, most = 200 }) {
+/**
+ * What a field holds. A number's value and hint are decimal text, as the API has it.
+ * @typedef {object} FieldKind
+ * @property {boolean} [money]
+ * @property {string} [unit] That of a quantity.
+ * @property {boolean} [percent]
+ * @property {boolean} [number] Digits that ask does not read, such as a PIN.
+ * @property {string} [typed] In place of a value: a text that has not been read yet.
+ */
+
+/** @param {FieldKind} field */
+const holdsNumber = (field) => Boolean(field.money || field.unit || field.percent || field.number);
+
+/**
+ * @param {FieldKind} field
+ * @param {string} text
+ */
+function readField(field, text) {
+  if (field.money) return numbers.readAmount(text);
+  if (field.unit) return numbers.readQuantity(text, field.unit);
+  return field.percent ? numbers.readPercent(text) : text;
+}
+
+export function fieldRow(field) {
+  const { name, label, value = "", typed, choices, hint, most = 200 } = field;
+  const number = holdsNumber(field);
+  const shown = (text) => number && text ? numbers.decimal(text) : text;
   if (choices) {
     return h("div", { class: "choices", role: "radiogroup", "aria-label": label }, choices.map(([choice, text]) =>
       h("label", {}, h("input", { type: "radio", name, value: choice, checked: choice === value }), text)));
   }
   return h("label", { class: "field" }, h("span", {}, label), h("input", {
-    type: "text", name, value, placeholder: hint, maxlength: most, autocomplete: "off", spellcheck: "false",
+    type: "text", name, value: typed ?? shown(value), placeholder: shown(hint), maxlength: most, autocomplete: "off", spellcheck: "false",
     class: number && "number", inputmode: number && (touchy ? "none" : "decimal"),
   }));
 }
 
 // ask shows a form until submit returns without a fault, and gives its result, or null.
+// submit gets the numbers as they were read, and onInput as they are typed.
 // A form that books is sent by F2 or its button alone. onScan takes a barcode that lands in a field.
 // pass is the label for leaving a form that is only an offer. Such a form is left by sending it empty too, also by Enter.
 export function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), pass, books, submit = () => true, onInput, onScan }) {
   let busy = false;
   const wrong = h("p", { class: "wrong", role: "alert" }, fault?.message);
-  const isMoney = (name) => fields.some((f) => f.name === name && f.money);
-  const values = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, isMoney(name) ? typedAmount(value.trim()) : value.trim()]));
+  const values = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim()]));
+  const read = (typed) => Object.fromEntries(fields.map((f) => [f.name, readField(f, typed[f.name])]));
   const lacking = () => fields.find((f) => f.need && !values()[f.name]);
   const passedBy = () => pass && !Object.values(values()).some(Boolean);
   async function send() {
@@ -124,7 +151,7 @@ export function ask({ id, title, lead, fields = [], extra, fault, ok = say("till
     }
     busy = true;
     try {
-      end(await submit(values()));
+      end(await submit(read(values())));
     } catch (refused) {
       wrong.textContent = refused.message;
       goHome();
@@ -160,9 +187,9 @@ export function ask({ id, title, lead, fields = [], extra, fault, ok = say("till
     wrong.textContent = "";
     onInput?.(values(), form);
   }
-  const numbers = fields.some((f) => f.number || f.money);
+  const hasKeypad = fields.some(holdsNumber);
   const form = h("form", { keydown, input, submit: (e) => e.preventDefault() },
-    h("div", { class: numbers && "with-keypad" }, h("div", {}, lead && h("p", {}, lead), fields.map(fieldRow), extra), numbers && keypad(() => fieldOf(dialog))),
+    h("div", { class: hasKeypad && "with-keypad" }, h("div", {}, lead && h("p", {}, lead), fields.map(fieldRow), extra), hasKeypad && keypad(() => fieldOf(dialog))),
     h("div", { class: "ends" }, wrong, button(pass ?? say("till.cancel"), () => busy || end()), button(ok, send, { class: books ? "primary confirms" : "primary", key: books && "F2" })));
   const { dialog, end, result } = modal({ id, title, firm: () => busy }, form);
   if (!fields.length) form.querySelector(".primary").focus();

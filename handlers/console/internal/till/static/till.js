@@ -1,7 +1,7 @@
 // What the till's pages share: words, elements, the API, and the state of the device and the tab.
 // The server works out every amount. Plain http under a network name must do, so no secure-context API is used.
-import { ungrouped } from "./booking/amounts.mjs";
 import { Api, Fault } from "./booking/api.mjs";
+import { Numbers } from "./booking/numbers.mjs";
 import { Store, Tab } from "./booking/storage.mjs";
 
 export const till = document.getElementById("till");
@@ -28,13 +28,12 @@ export function fill(element, ...children) {
 export const button = (label, click, { key, ...attributes } = {}) =>
   h("button", { type: "button", click, "aria-keyshortcuts": key, ...attributes }, label, key && h("kbd", { "aria-hidden": "true" }, key));
 
-// figure writes decimal text as the visitor's region does, with the decimals that it has.
-const figureFormats = [];
-export function figure(text) {
-  const places = text.split(".")[1]?.length ?? 0;
-  figureFormats[places] ??= new Intl.NumberFormat(till.dataset.region, { minimumFractionDigits: places, maximumFractionDigits: places });
-  return figureFormats[places].format(text);
-}
+export const numbers = new Numbers({
+  region: till.dataset.region,
+  currency: { code: till.dataset.currency, sign: till.dataset.sign, zero: till.dataset.zero },
+  question: (readings) => say("till.which_number", readings),
+});
+export const figure = (text) => numbers.figure(text);
 // signOf is the symbol of the shop's only currency, and otherwise the currency's code.
 export const signOf = (currency) => currency === till.dataset.currency ? till.dataset.sign : currency;
 // withCurrency writes an amount as the other pages do: the region says on which side the currency's sign stands.
@@ -45,10 +44,8 @@ export function withCurrency(text, currency) {
   const parts = new Intl.NumberFormat(till.dataset.region, options).formatToParts(text);
   return parts.map((part) => part.type === "currency" ? signOf(currency) : part.value).join("");
 }
-// typedAmount is money that a person has typed, as the server reads it.
-export const typedAmount = (text) => ungrouped(text, till.dataset.region, till.dataset.zero.split(".")[1]?.length ?? 0);
 export const isZero = (text) => !/[1-9]/.test(text ?? "");
-export const measure = (quantity, unit) => figure(quantity) + (unit === "kilo" ? "\u00a0kg" : "");
+export const measure = (quantity, unit) => numbers.measure(quantity, unit);
 
 // Times are the shop's. A zone that the server can't name is given by its present offset.
 export const moment = (ms) => writeTime(till.dataset.layout, ms + Number(till.dataset.offset), till.dataset.zone);

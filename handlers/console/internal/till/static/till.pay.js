@@ -1,6 +1,6 @@
 // Paying for the cart of the page Sell.
 import { salesPath } from "./booking/cart.mjs";
-import { api, button, complain, figure, fill, h, isZero, newest, say, withCurrency } from "./till.js";
+import { api, button, complain, figure, fill, h, isZero, newest, numbers, say, withCurrency } from "./till.js";
 import { ask, quiet } from "./till.input.js";
 import { moneyOf, sell, tellNotBooked } from "./till.acts.js";
 import { chooseCustomer, creditOf } from "./till.customer.js";
@@ -55,10 +55,13 @@ function askPayment(p, fault) {
   const { total, currency } = cart.priced;
   const outcome = h("div", { id: "outcome", role: "status" }), parts = h("div", { class: "parts" }), notes = h("div", { class: "notes" });
   let form;
-  const set = (amount, way = p.way) => {
-    form.elements.amount.value = amount;
+  const setWay = (way) => {
     form.elements.way.value = way;
     form.dispatchEvent(new Event("input"));
+  };
+  const set = (amount, way = p.way) => {
+    form.elements.amount.value = numbers.decimal(amount);
+    setWay(way);
   };
   const split = button(say("till.pay.split"), () => {
     p.parts.push({ way: p.way, amount: p.amount });
@@ -67,22 +70,26 @@ function askPayment(p, fault) {
   const customer = button("", pickCustomer, { id: "customer", key: "F8" });
   async function pickCustomer() {
     p.customer = await chooseCustomer() ?? p.customer;
-    set(p.amount, p.customer ? p.way : "cash");
+    setWay(p.customer ? p.way : "cash");
   }
-  const reckon = newest(() => api.preview(salesPath, { ...cart.saleRequest(), ...paymentOf(p) }), (entry) => fill(outcome, moneyOf(entry)), (refused) => {
+  async function preview() {
+    p.amount = numbers.readAmount(form.elements.amount.value); // if this asks a question, so does the form when it is sent
+    return api.preview(salesPath, { ...cart.saleRequest(), ...paymentOf(p) });
+  }
+  const reckon = newest(preview, (entry) => fill(outcome, moneyOf(entry)), (refused) => {
     const { message } = payFault(p, refused);
     fill(outcome, message !== form.querySelector(".wrong").textContent && h("p", { class: "due" }, message));
     split.hidden = refused.code !== "short" || isZero(p.amount);
   });
   function onInput(values, its) {
     form = its;
-    Object.assign(p, values);
+    p.way = values.way;
     split.hidden = true;
     const field = form.elements.amount, whole = p.parts.length ? say("till.pay.rest") : say("till.pay.exact");
     field.previousElementSibling.textContent = onAccount(p) ? say("till.pay.paid_now") : say("till.pay.amount");
     field.placeholder = onAccount(p) ? say("till.pay.nothing") : whole;
     fill(notes, p.way === "cash" && notesFor(total).map((n) => button(figure(n), () => set(n), { tabindex: "-1" })));
-    fill(parts, p.parts.map((part, i) => button(`${say("till.way." + part.way)} ${part.amount} ✕`, () => p.parts.splice(i, 1) && set(p.amount))));
+    fill(parts, p.parts.map((part, i) => button(`${say("till.way." + part.way)} ${figure(part.amount)} ✕`, () => p.parts.splice(i, 1) && setWay(p.way))));
     customer.hidden = !onAccount(p) || !p.customer;
     if (p.customer) fill(customer, h("b", {}, p.customer.name), h("span", {}, creditOf(p.customer)));
     if (onAccount(p) && !p.customer) pickCustomer();
@@ -90,6 +97,7 @@ function askPayment(p, fault) {
   }
   return ask({
     id: "payment", title: say("till.pay.title", { Total: withCurrency(total, currency) }), ok: say("till.pay.book"), books: true, fault, onInput,
+    submit: (values) => Object.assign(p, values),
     fields: [
       { name: "way", label: say("till.pay.way"), value: p.way, choices: ["cash", "card", "transfer", "account"].map((way) => [way, say("till.way." + way)]) },
       { name: "amount", label: say("till.pay.amount"), value: p.amount, money: true },

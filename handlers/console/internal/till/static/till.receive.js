@@ -37,7 +37,7 @@ function askQuantity(article, index) {
   const label = article.unit === "kilo" ? say("till.sell.kilos") : say("till.receive.pieces");
   return ask({
     id: "how-many", title: article.name, lead: isListed && say("till.receive.listed"),
-    fields: [{ name: "quantity", label, value: article.quantity, number: true, need: true }],
+    fields: [{ name: "quantity", label, value: article.quantity, unit: article.unit, need: true }],
     submit: ({ quantity }) => delivery.put(article, quantity, index),
   });
 }

@@ -1,5 +1,5 @@
 // The page Return: finds a sale or a web order, and books what comes back of it.
-import { api, button, byId, complain, figure, fill, h, isZero, measure, moment, newest, say, till, typedAmount, withCurrency } from "./till.js";
+import { api, button, byId, complain, figure, fill, h, isZero, measure, moment, newest, numbers, say, till, withCurrency } from "./till.js";
 import { fieldRow, goHome, mark, typing } from "./till.input.js";
 import { book, booking, moneyOf, openTill, paperLink, showLast } from "./till.acts.js";
 
@@ -30,14 +30,22 @@ function closeSale() {
 }
 
 const quantityFields = () => [...form.querySelectorAll("#back-lines input")];
+// A web order may have a part of an article whose unit is not known.
+const unitOf = (l) => l.left.includes(".") ? "kilo" : l.unit;
+const quantityOf = (i) => numbers.readQuantity(quantityFields()[i].value, unitOf(sale.line_items[i]));
 function setQuantity(i, text) {
-  quantityFields()[i].value = text;
+  quantityFields()[i].value = numbers.decimal(text);
   changed();
 }
 function stepQuantity(i, by) {
-  const l = sale.line_items[i], next = Math.max(0, (parseInt(quantityFields()[i].value, 10) || 0) + by);
-  if (l.unit === "kilo") setQuantity(i, by > 0 ? l.left : "");
-  else setQuantity(i, next ? String(next) : "");
+  const l = sale.line_items[i];
+  if (l.unit === "kilo") return setQuantity(i, by > 0 ? l.left : "");
+  try {
+    const next = Math.max(0, (Math.trunc(quantityOf(i)) || 0) + by);
+    setQuantity(i, next ? String(next) : "");
+  } catch (question) {
+    complain(question);
+  }
 }
 
 function lineRow(l, i) {
@@ -76,32 +84,40 @@ function openSale(s) {
   goHome();
 }
 
-// asked is the request that the form stands for, or null while it names nothing.
+// asked is the request that the form stands for, or null while it names nothing. It throws if a number has two readings.
 function asked() {
   const v = Object.fromEntries(new FormData(form));
-  const line_items = quantityFields().map((f, i) => ({ ...(sale.at_till ? { line: i + 1 } : { sku: sale.line_items[i].sku }), quantity: f.value.trim() })).filter((l) => !/^0*$/.test(l.quantity));
+  const line_items = quantityFields().map((f, i) => ({ ...(sale.at_till ? { line: i + 1 } : { sku: sale.line_items[i].sku }), quantity: quantityOf(i) })).filter((l) => !/^0*$/.test(l.quantity));
   const request = { sale: sale.sale, note: v.note };
   if (v.pays === BEYOND) return { ...request, total: sale.beyond };
   if (v.pays) return { ...request, pays: v.pays };
   if (sale.at_till) return line_items.length ? { ...request, line_items, restock: !!v.restock, way: v.way } : null;
   const priced = line_items.every((l) => sale.line_items.some((sold) => sold.sku === l.sku && sold.total)); // then an empty total is proposed
-  return line_items.length && (priced || v.total.trim()) ? { ...request, line_items, restock: !!v.restock, total: typedAmount(v.total.trim()) } : null;
+  return line_items.length && (priced || v.total.trim()) ? { ...request, line_items, restock: !!v.restock, total: numbers.readAmount(v.total) } : null;
 }
 
 const reckon = newest((request) => api.preview("/api/till/returns", request), (entry, request) => {
   shown = { ...request, total: entry.total };
   fill(byId("outcome"), moneyOf(entry));
   byId("book").disabled = false;
-}, (fault) => fill(byId("outcome"), h("p", { class: "wrong" }, fault.message)));
+}, showRefusal);
+
+function showRefusal(fault) {
+  fill(byId("outcome"), h("p", { class: "wrong" }, fault.message));
+}
 
 function changed() {
-  const request = asked();
   shown = null;
   reckon.drop();
   complain(null);
   byId("book").disabled = true;
   byId("goods").hidden = !!new FormData(form).get("pays") || !sale.at_till && isZero(sale.left);
-  if (request) return reckon(request);
+  try {
+    const request = asked();
+    if (request) return reckon(request);
+  } catch (question) {
+    return showRefusal(question);
+  }
   fill(byId("outcome"), h("p", {}, !isOpen(sale) ? say("till.return.nothing") : sale.at_till ? say("till.return.choose") : say("till.return.type_total")));
 }
 
@@ -128,7 +144,7 @@ async function entered(text) {
   const codes = articles.flatMap((a) => [a.sku, ...a.former_codes ?? []]); // a line has the code of its day
   const lines = (sale?.line_items ?? []).flatMap((l, i) => codes.includes(l.sku) ? [i] : []);
   if (sale && articles.length && !lines.length) return complain(api.fault(409, { refusal: { code: "not_in_sale", name: articles[0].name } }));
-  if (lines.length) return stepQuantity(lines.find((i) => Number(quantityFields()[i].value) < Number(sale.line_items[i].left)) ?? lines[0], 1);
+  if (lines.length) return stepQuantity(lines.find((i) => Number(quantityOf(i)) < Number(sale.line_items[i].left)) ?? lines[0], 1);
   return search(text, true);
 }
 
@@ -156,7 +172,7 @@ form.addEventListener("input", changed);
 form.addEventListener("submit", (e) => e.preventDefault());
 byId("book").addEventListener("click", bookReturn);
 byId("all").addEventListener("click", () => {
-  quantityFields().forEach((f, i) => f.value = f.disabled ? "" : sale.line_items[i].left);
+  quantityFields().forEach((f, i) => f.value = f.disabled ? "" : numbers.decimal(sale.line_items[i].left));
   changed();
 });
 byId("other-sale").addEventListener("click", () => search(""));

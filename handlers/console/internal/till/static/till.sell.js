@@ -1,5 +1,5 @@
 // The page Sell: the one field to scan or search, and the articles to tap.
-import { api, button, byId, complain, figure, fill, h, newest, say, till, typedAmount } from "./till.js";
+import { api, button, byId, complain, figure, fill, h, newest, say, till } from "./till.js";
 import { ask, choose, goHome, keypad, mark, quiet, touchy, typing } from "./till.input.js";
 import { openTill } from "./till.acts.js";
 import { addArticle, cart, changeLine, freeLine, pressed, queue, redraw, showCart, warn } from "./till.cart.js";
@@ -8,9 +8,10 @@ import { pay } from "./till.pay.js";
 const scan = byId("scan"), tiles = byId("tiles");
 
 // "3*CODE" is three of an article, "0.250*CODE" a weight, and "$20*CODE" so much money's worth.
+// The number stays as it was typed, since its reading depends on the article's unit.
 function parseScan(text) {
-  const [, sign, number, rest] = text.match(/^([$€]?)\s*([\d.,]+)\s*\*\s*(.*)$/) ?? [];
-  return number ? { code: rest, much: sign ? { amount: typedAmount(number) } : { quantity: number } } : { code: text, much: {} };
+  const [, sign, typed, rest] = text.match(/^([$€]?)\s*([\d.,][\d.,\s]*)\*\s*(.*)$/) ?? [];
+  return typed ? { code: rest, much: sign ? { amount: typed } : { quantity: typed } } : { code: text, much: {} };
 }
 
 // scanned queues a code. offered is the article that a search had marked, which counts if no article has that code.

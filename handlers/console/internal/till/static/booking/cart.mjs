@@ -7,7 +7,7 @@ import { Fault } from "./api.mjs";
 /** @import { Voids } from "./voids.mjs" */
 
 /**
- * A line as the cashier has asked for it. Numbers are the text that was typed.
+ * A line as the cashier has asked for it. Numbers are decimal text.
  * @typedef {object} Line
  * @property {string} id Lines are named by id, since an earlier change may move or remove one.
  * @property {string} [sku] A free line has none.

@@ -31,11 +31,11 @@ export class Delivery {
   /**
    * Adds a line, or with an index replaces one. The server checks it first; if this throws, nothing has changed.
    * @param {{sku: string, name: string, unit: string}} article
-   * @param {string} typedQuantity
+   * @param {string} quantity
    * @param {number} [index]
    */
-  async put({ sku, name, unit }, typedQuantity, index) {
-    const preview = await this.#api.preview(deliveriesPath, { line_items: [{ sku, quantity: typedQuantity }] });
+  async put({ sku, name, unit }, quantity, index) {
+    const preview = await this.#api.preview(deliveriesPath, { line_items: [{ sku, quantity }] });
     const lines = [...this.lines];
     lines[index ?? lines.length] = { sku, name, unit, quantity: preview.line_items[0].quantity };
     this.#tab.update({ delivery: lines });
