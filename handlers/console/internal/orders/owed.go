@@ -107,7 +107,7 @@ func TicketLine(v *page.Visit, tx *outbox.Tx, orderID, effectType, payload strin
 	if number, code, ok := refundMoney(effectType, payload); ok {
 		line.Amount = v.Lang.Amount(number, code)
 	} else if json.Unmarshal([]byte(payload), &article) == nil && article.SKU != "" {
-		line.Amount = article.Quantity.String() + " × " + o.Articles.Of(article.SKU)
+		line.Amount = v.Lang.Decimal(article.Quantity.String()) + " × " + o.Articles.Of(article.SKU)
 	}
 	return line, err
 }
