@@ -29,30 +29,15 @@ func TestReadme(t *testing.T) {
 	comparePage(t, readmePath, beside.replay(lesson)+newDirectory+newTerminal(t).follow(workflow))
 }
 
-// The README's workflow is the one that TestManual runs.
+// The README's workflow and its function are those that TestKitGuides runs.
 func TestReadmeRepeatsTheWorkflow(t *testing.T) {
-	const step = "[[workflow.checkout.step]]"
-	shown := blockWith(t, readmePath, step)
-	tested := blockWith(t, manualDir+"workflows.md", step)
-	if tested != shown {
-		t.Errorf("the README shows\n%s\nand the manual runs\n%s", shown, tested)
+	for _, mark := range []string{"[[workflow.checkout.step]]", `comanda.transactional("stock.reserve"`} {
+		shown := blockWith(t, readmePath, mark)
+		tested := blockWith(t, manualDir+"node.md", mark)
+		if !strings.Contains(tested, shown) {
+			t.Errorf("the README shows\n%s\nand the manual runs\n%s", shown, tested)
+		}
 	}
-}
-
-func TestReadmeGoCompiles(t *testing.T) {
-	testrun.Long(t, "a build of its own")
-	t.Parallel()
-	const surroundings = `package readme
-import ("context"; "database/sql"; "comanda/relay/queue")
-type (Order struct{}; Charge struct{ ID string }; Parcel struct{})
-var carrier interface{ Ship(context.Context, string, string) (Parcel, error) }
-var chargeWallet func(queue.Call[Order], *sql.Tx) (Charge, error)
-var refundWallet func(queue.Call[Order], *sql.Tx, Charge) error
-func example(ctx context.Context, db *sql.DB, order Order) {
-`
-	code := surroundings + blockWith(t, readmePath, "queue.Open") + "}"
-	file := must(overlay.Add(t.TempDir(), "..", map[string]string{"e2e/readme/example.go": code}))(t)
-	e2etest.GoTool(t, "..", "build", "-overlay", file, "./e2e/readme")
 }
 
 // replaceAfter replaces the table or the code block that follows marker.
