@@ -2,10 +2,14 @@ package console
 
 import (
 	"net/url"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/schema/till"
+	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -92,4 +96,32 @@ func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
 
 	setMode(shop.ModeOrder)
 	s.get("/customers").wants(200, eachOrder).lacks("available")
+}
+
+// A customer who was added at the till has her first name as her id.
+func TestRenamedCustomerHasOneName(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	s.update(func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).AddCustomerAtTill(till.CustomerForm{Name: "Chayo", Limit: "500"}, "test")
+		return err
+	})
+	sale := s.sell(`{"id":"a","customer_id":"Chayo","line_items":[{"sku":"J","quantity":"2"}],"payments":[{"way":"account"}]}`)
+	payment := books(s, `{"id":"b","customer_id":"Chayo","amount":"10","way":"transfer"}`, (*journal.Tx).BookPayment)
+	closing := books(s, `{"id":"c","kind":"closing","amount":"0","stays":"0","currency":"MXN"}`, (*journal.Tx).MoveCash)
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).NameCustomer("Chayo", "Rosario Vega", "test") })
+
+	for _, path := range []string{
+		"/", "/orders", "/orders?q=rosario", page.OrderPath(sale.OrderID()), "/reports/cashiers", "/reports/debts",
+		"/customers", "/till/account/Chayo", page.PaperPath(sale), page.PaperPath(payment), page.PaperPath(closing),
+	} {
+		text := anyTag.ReplaceAllString(s.get(path).wants(200, "Rosario Vega").body, " ")
+		for _, place := range regexp.MustCompile(`.{0,80}Chayo.{0,40}`).FindAllString(strings.Join(strings.Fields(text), " "), -1) {
+			t.Errorf("%s has the former name: %s", path, place)
+		}
+	}
+	s.get("/customers/Chayo").wants(200, "Rosario Vega Id: Chayo")
+
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).NameCustomer("C/1", "Rosario Vega", "test") })
+	s.get("/customers").wants(200, "Chayo · ", "C/1 · ")
 }

@@ -9,6 +9,21 @@ import (
 	"comanda/schema/till"
 )
 
+// An archived article has left the index of barcodes.
+func TestTillFindsAnArchivedArticle(t *testing.T) {
+	r := newRig(t)
+	r.put("/api/articles/L1", `{"name":"Leche","price":"28.50","currency":"MXN","barcodes":["7501055300075"]}`).wants(201)
+	var sale till.Entry
+	r.do("POST", "/api/till/sales", `{"id":"1","line_items":[{"sku":"L1"}],"payments":[{"way":"cash"}]}`, "Content-Type", "application/json").wants(201).into(&sale)
+	r.put("/api/articles/L1", `{"name":"Leche","price":"28.50","barcodes":["7501055300075"],"archived":true}`).wants(200)
+
+	number := sale.Number.String()
+	r.get("/api/till/sales?q=07501055300075").wants(200, number)
+	r.get("/api/till/sales?q="+number+"&code=07501055300075").wants(200, `"has_code":true`)
+	r.get("/api/till/sales?q=" + number + "&code=7501000111206").lacks("has_code")
+	r.get("/api/till/sales?code=%00").problem(400, "bad-request")
+}
+
 // The till's searches find a sale by what a customer remembers, and tell what can still come back.
 func TestTillSearches(t *testing.T) {
 	r := newRig(t)

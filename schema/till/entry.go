@@ -126,8 +126,13 @@ type Entry struct {
 
 	Restated *Restated `json:"corrected,omitempty"` // nil unless a correction has changed its figures
 
+	CustomerName string `json:"customer_name,omitempty"` // as the book has it now; it is not stored with the entry
+
 	Digest string `json:"-"` // of its request
 }
+
+// Customer is what people call the entry's customer, or "".
+func (e Entry) Customer() string { return cmp.Or(e.CustomerName, e.CustomerID) }
 
 // Details are the members that few entries have. The journal stores them as one JSON object.
 type Details struct {

@@ -97,7 +97,7 @@ func (b Back) Reckon(sale Entry, earlier []Entry, debt Debt, shop Shop) (Entry, 
 	if len(e.Lines) == 0 {
 		return e, Refuse(NothingLeft, sale.Number.String(), "", "everything of the sale %s has come back already", sale.Number)
 	}
-	e.CustomerID = sale.CustomerID
+	e.CustomerID, e.CustomerName = sale.CustomerID, sale.CustomerName
 	e.payBack(b.Way, sale, earlier, debt, shop)
 	e.OtherWay = e.inOtherWays(sale, earlier, debt)
 	return e, e.Expect(b.Total)

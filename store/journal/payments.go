@@ -51,7 +51,7 @@ func (tx *Tx) planPayment(asked till.DebtPayment) (p plan, err error) {
 		return p, err
 	}
 	p.Entry, err = asked.Reckon(currency, customer.Label(), owes, s)
-	p.CustomerID = customer.ID
+	p.CustomerID, p.CustomerName = customer.ID, customer.Name
 	return p, err
 }
 

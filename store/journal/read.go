@@ -78,7 +78,23 @@ const sqlEntryByID = selectEntries + ` WHERE kind = $1 AND act_id = $2`
 
 // TillEntryByID returns the entry that a caller's id has booked.
 func (tx *Tx) TillEntryByID(kind till.Kind, id string) (till.Entry, bool, error) {
-	return db.First(tx.sql, sqlEntryByID, []any{string(kind), id}, scanEntry)
+	e, found, err := db.First(tx.sql, sqlEntryByID, []any{string(kind), id}, scanEntry)
+	if err != nil {
+		return e, false, err
+	}
+	err = tx.nameCustomer(&e)
+	return e, found, err
+}
+
+// nameCustomer gives an entry the present name of its customer. A customer who was added at the till has the first name
+// as its id.
+func (tx *Tx) nameCustomer(e *till.Entry) error {
+	if e.CustomerID == "" {
+		return nil
+	}
+	customer, _, err := tx.shop.Customer(e.CustomerID)
+	e.CustomerName = customer.Name
+	return err
 }
 
 // By till_journal_number.

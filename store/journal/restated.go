@@ -29,9 +29,16 @@ func (tx *Tx) correctionsFor(entries []till.Entry) ([]till.Entry, error) {
 	return corrections, err
 }
 
-// restated lists the entries of a query, each with its corrected figures beside the booked ones.
+// restated lists the entries of a query, each with its customer's name, and its corrected figures beside the booked ones.
 func (tx *Tx) restated(query string, args ...any) ([]till.Entry, error) {
 	entries, err := db.Collect(tx.sql, query, args, scanEntry)
+	if err != nil {
+		return nil, err
+	}
+	entries, err = db.Map(tx.sql, entries, func(e till.Entry) (till.Entry, error) {
+		err := tx.nameCustomer(&e)
+		return e, err
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -123,7 +123,10 @@ func (tx *Tx) planOrdersReturn(b till.Back, s till.Shop) (p plan, err error) {
 		return p, err
 	}
 	p.CustomerID = o.CustomerID
-	earlier, err := tx.TillReturns(o.OrderID)
+	var earlier []till.Entry
+	err = tx.sql.Together(
+		func() (err error) { earlier, err = tx.TillReturns(o.OrderID); return err },
+		func() error { return tx.nameCustomer(&p.Entry) })
 	if err != nil {
 		return p, err
 	}

@@ -85,7 +85,7 @@ func (tx *Tx) price(c till.Cart) (e till.Entry, err error) {
 	if err != nil {
 		return e, err
 	}
-	e.CustomerID = customer.ID
+	e.CustomerID, e.CustomerName = customer.ID, customer.Name
 	return e, nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/db"
-	"comanda/store/outbox"
 	"comanda/store/stock"
 )
 
@@ -90,8 +89,7 @@ func (tx *Tx) goodsOf(q bookQueries, b *OrderBook, o Order, back undoGoods) (kno
 	asked := make([]stock.SoldAs, len(b.Articles))
 	told := tx.orderLines(o.OrderID)
 	for i, a := range b.Articles {
-		names := func() (stock.Line, error) { return told.line(a.SKU) }
-		asked[i] = stock.SoldAs{SKU: a.SKU, Key: outbox.Key(outbox.LedgerInventory, o.OrderID, a.SKU), Names: names}
+		asked[i] = told.soldAs(a.SKU)
 	}
 	asOfOrder := stock.AsOfOrder
 	if !q.hasCostCorrections {

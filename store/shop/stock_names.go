@@ -52,6 +52,29 @@ func (o *orderLines) line(sku string) (stock.Line, error) {
 	return o.lineWithRefs(sku, refs[sku])
 }
 
+func (o *orderLines) soldAs(sku string) stock.SoldAs {
+	names := func() (stock.Line, error) { return o.line(sku) }
+	return stock.SoldAs{SKU: sku, Key: outbox.Key(outbox.LedgerInventory, o.orderID, sku), Names: names}
+}
+
+// ArticlesSold returns the articles that an order has sold under some codes, as they are now. See stock.ArticlesOfSold.
+func ArticlesSold(tx *Tx, orderID string, skus []string) (map[string]till.Article, error) {
+	told := tx.orderLines(orderID)
+	lines := make([]stock.SoldAs, len(skus))
+	for i, sku := range skus {
+		lines[i] = told.soldAs(sku)
+	}
+	articles, err := stock.ArticlesOfSold(stock.In(tx.outboxTx), lines)
+	if err != nil {
+		return nil, err
+	}
+	bySKU := map[string]till.Article{}
+	for i, a := range articles {
+		bySKU[skus[i]] = a
+	}
+	return bySKU, nil
+}
+
 // lineWithRefs is line for a ticket, which has the line's own refs.
 func (o *orderLines) lineWithRefs(sku string, refs map[string]string) (stock.Line, error) {
 	by, err := o.seller()

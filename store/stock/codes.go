@@ -61,6 +61,18 @@ func (tx *Tx) ArticlesCoded(code string) ([]till.Article, error) {
 	return all, nil
 }
 
+// article_codes has no archived article, so this reads them all. The text search only narrows them down.
+const sqlArchivedWithKey = selectArticles + ` WHERE archived = 1
+	AND (sku_key = $1 OR instr(upper(barcodes), $1) > 0 OR instr(upper(former_codes), $1) > 0) ORDER BY sku LIMIT 200`
+
+// ArchivedCoded returns the archived articles with a scanned or typed code or barcode.
+func ArchivedCoded(tx *Tx, code string) ([]till.Article, error) {
+	found, err := db.Map(tx.sql, till.IndexKeys(code), func(key string) ([]till.Article, error) {
+		return db.Collect(tx.sql, sqlArchivedWithKey, []any{key}, scanArticle)
+	})
+	return slices.DeleteFunc(slices.Concat(found...), func(a till.Article) bool { return !a.HasCode(code) && !a.HasCodeLike(code) }), err
+}
+
 // MeantCode is the code that a scanner has meant by a text that names no article, if it and the computer have different
 // keyboard layouts. It is "" unless that is an article's code or a whole barcode.
 func (tx *Tx) MeantCode(text string) (string, error) {

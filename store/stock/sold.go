@@ -80,6 +80,18 @@ func IDsOfSold(tx *Tx, lines []SoldAs) ([]string, error) {
 	})
 }
 
+// ArticlesOfSold returns the article of each line as it is now, archived or not. It is the zero value for a line that has none.
+func ArticlesOfSold(tx *Tx, lines []SoldAs) ([]till.Article, error) {
+	ids, err := IDsOfSold(tx, lines)
+	if err != nil {
+		return nil, err
+	}
+	return db.Map(tx.sql, ids, func(id string) (till.Article, error) {
+		s, _, err := tx.shelfByID(id)
+		return s.Article, err
+	})
+}
+
 // Former is an article as it was when an order was decided. It has only its currency, cost, department and taxes.
 type Former struct {
 	ID string // "" if the line named no article then

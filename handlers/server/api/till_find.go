@@ -2,9 +2,7 @@ package api
 
 import (
 	"cmp"
-	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/labstack/echo/v4"
@@ -16,8 +14,6 @@ import (
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/shop"
-	"comanda/store/stock"
-	"comanda/store/views"
 )
 
 const (
@@ -40,10 +36,18 @@ func readSearch(c echo.Context, filters ...string) (l list, text string, err err
 	case err != nil:
 	case l.values.Has("cursor") || l.values.Has("limit"):
 		err = problem.BadRequest("this search has one page: narrow it with q")
-	case !utf8.ValidString(text) || strings.ContainsRune(text, 0) || utf8.RuneCountInString(text) > mostSearchRunes:
-		err = problem.BadRequest("q must be a text of 200 characters at most: scan or type it again")
+	default:
+		err = checkSearch("q", text)
 	}
 	return l, text, err
+}
+
+func checkSearch(name, text string) error {
+	isText := utf8.ValidString(text) && !strings.ContainsRune(text, 0)
+	if !isText || utf8.RuneCountInString(text) > mostSearchRunes {
+		return problem.BadRequest(name + " must be a text of 200 characters at most: scan or type it again")
+	}
+	return nil
 }
 
 // returnable is a sale of the till or another order, with what can still come back of it.
@@ -59,6 +63,8 @@ type returnable struct {
 	Beyond   *money.Amount    `json:"beyond,omitempty"` // of Left: was paid beyond the new total of a web order
 	Lines    []returnableLine `json:"line_items"`
 	Unpaid   []unpaidReturn   `json:"unpaid_returns"`
+
+	orderID string // "" if the order has been pruned
 }
 
 type returnableLine struct {
@@ -68,6 +74,7 @@ type returnableLine struct {
 	Quantity money.Amount  `json:"quantity"`
 	Left     money.Amount  `json:"left"`
 	Total    *money.Amount `json:"total,omitempty"`
+	HasCode  bool          `json:"has_code,omitempty"` // ?code= names this line
 }
 
 // unpaidReturn is a return of a web order that lacks money, which the till can pay.
@@ -78,83 +85,40 @@ type unpaidReturn struct {
 
 // findTillSales is GET /api/till/sales. Without ?q= it lists the newest sales of the tills, and no other orders.
 func (s *Service) findTillSales(c echo.Context) error {
-	_, text, err := readSearch(c)
+	l, text, err := readSearch(c, "code")
 	if err != nil {
+		return err
+	}
+	code := strings.TrimSpace(l.values.Get("code"))
+	if err := checkSearch("code", code); err != nil {
 		return err
 	}
 	answer := found[returnable]{[]returnable{}}
 	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
-		ids, err := ordersFor(tx, text)
-		if err == nil {
-			answer.Items, err = outbox.Map(tx, ids, func(id string) (returnable, error) { return readReturnable(tx, id) })
+		hits, err := ordersFor(tx, text)
+		if err != nil {
+			return err
+		}
+		sales, err := outbox.Map(tx, hits, func(h hit) (*returnable, error) { return h.read(tx, code) })
+		for _, sale := range sales {
+			if sale != nil {
+				answer.Items = append(answer.Items, *sale)
+			}
 		}
 		return err
 	})
 	return ok(c, answer, err)
 }
 
-// ordersFor returns the order that a paper's number names, or else those that a text finds, newest first.
-func ordersFor(tx *outbox.Tx, text string) (ids []string, err error) {
-	if text == "" {
-		sales, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Sale, Limit: mostFound})
-		for _, e := range sales {
-			ids = append(ids, e.OrderID)
-		}
-		return ids, err
-	}
-	if e, _, err := journal.In(tx).TillEntry(text); err != nil || e.OrderID != "" {
-		return []string{e.OrderID}, err
-	}
-	var searches []string
-	var exact shop.Order
-	var isID bool
-	err = tx.Together(
-		func() (err error) { searches, err = searchesFor(tx, text); return err },
-		func() (err error) { exact, isID, err = shop.In(tx).Order(text); return err })
-	if err != nil {
-		return nil, err
-	}
-	pages, err := outbox.Map(tx, searches, func(text string) (views.OrderList, error) {
-		return views.In(tx).ListOrders(views.OrderFilter{Text: text, Limit: mostFound})
-	})
-	var rows []views.OrderRow
-	for _, page := range pages {
-		if len(page.Ignored) == 0 {
-			rows = append(rows, page.Rows...)
-		}
-	}
-	slices.SortStableFunc(rows, func(a, b views.OrderRow) int { return cmp.Compare(b.DecidedAt, a.DecidedAt) })
-	if isID {
-		ids = append(ids, exact.OrderID)
-	}
-	for _, row := range rows {
-		if len(ids) < mostFound && !slices.Contains(ids, row.OrderID) {
-			ids = append(ids, row.OrderID)
-		}
-	}
-	return ids, err
-}
-
-// searchesFor is a text with the codes of the articles that it may mean. The index of orders knows no barcode and no name.
-func searchesFor(tx *outbox.Tx, text string) ([]string, error) {
-	articles, err := stock.In(tx).ArticlesCoded(text)
-	if err == nil && len(articles) == 0 && strings.ContainsFunc(text, unicode.IsLetter) {
-		articles, err = stock.In(tx).Articles(stock.ArticleFilter{Words: text, Limit: mostNamedArticles})
-	}
-	searches := []string{text}
-	for _, a := range articles {
-		searches = append(searches, a.SKU)
-		searches = append(searches, a.FormerCodes...)
-	}
-	return searches, err
-}
-
 func readReturnable(tx *outbox.Tx, orderID string) (r returnable, err error) {
-	o, _, err := shop.In(tx).Order(orderID)
+	o, exists, err := shop.In(tx).Order(orderID)
 	if err != nil {
 		return r, err
 	}
-	r = returnable{Sale: orderID, At: o.DecidedAt, Lines: []returnableLine{}, Unpaid: []unpaidReturn{}}
+	if !exists {
+		return r, nil
+	}
+	r = returnable{orderID: orderID, Sale: orderID, At: o.DecidedAt, Lines: []returnableLine{}, Unpaid: []unpaidReturn{}}
 	sale, _, err := journal.In(tx).TillEntry(orderID)
 	if err == nil && o.CustomerID != till.WalkIn && o.CustomerID != shop.Forgotten {
 		var customer shop.Customer
@@ -180,7 +144,7 @@ func (r *returnable) readSale(tx *outbox.Tx, sale till.Entry) error {
 	}
 	for i, left := range sale.Left(returns) {
 		l := sale.Lines[i]
-		r.Lines = append(r.Lines, returnableLine{l.SKU, l.Name, l.Unit, l.Quantity, left, &l.Total})
+		r.Lines = append(r.Lines, returnableLine{SKU: l.SKU, Name: l.Name, Unit: l.Unit, Quantity: l.Quantity, Left: left, Total: &l.Total})
 	}
 	return err
 }
@@ -209,14 +173,14 @@ func (r *returnable) readOrder(tx *outbox.Tx, o shop.Order) error {
 	for _, l := range its.Articles {
 		skus = append(skus, l.SKU)
 	}
-	articles, err := stock.In(tx).ArticlesWith(skus)
+	articles, err := shop.ArticlesSold(shop.In(tx), o.OrderID, skus)
 	if err != nil {
 		return err
 	}
 	sold, err := soldBySKU(tx, o, its)
 	for _, l := range its.Articles {
 		a := articles[l.SKU]
-		line := returnableLine{l.SKU, cmp.Or(sold[l.SKU].Name, a.Name, l.SKU), cmp.Or(a.Unit, till.Piece), l.Quantity, l.Left, nil}
+		line := returnableLine{SKU: l.SKU, Name: cmp.Or(sold[l.SKU].Name, a.Name, l.SKU), Unit: cmp.Or(a.Unit, till.Piece), Quantity: l.Quantity, Left: l.Left}
 		if total, known := sold[l.SKU].Worth(its.Amount.Places()); known {
 			line.Total = &total
 		}

@@ -30,7 +30,7 @@ type tab struct {
 type customerRow struct {
 	Href     string
 	Name     string
-	ID       string // "" if it is the name too
+	ID       string // "" unless it tells namesakes apart
 	Balances []string
 	Credit   string
 }
@@ -61,8 +61,12 @@ func newCustomersView(v *page.Visit, s customersSheet) customersView {
 	if s.Alike > 1 {
 		view.Doubt = l.Say("customers.doubt", "N", s.Alike)
 	}
+	var listed []shop.Customer
 	for _, c := range s.Rows {
-		view.Rows = append(view.Rows, newCustomerRow(v, c))
+		listed = append(listed, c.Customer)
+	}
+	for _, c := range s.Rows {
+		view.Rows = append(view.Rows, newCustomerRow(v, c, listed))
 	}
 	if s.Text != "" || s.Open {
 		view.EmptyText = l.Say("customers.none_found")
@@ -88,8 +92,8 @@ func debtsText(l *page.Language, debtors int, debts []shop.CreditLine) string {
 	return l.Say("customers.debts", "N", debtors, "Sums", strings.Join(sums, " + "))
 }
 
-func newCustomerRow(v *page.Visit, c shop.CustomerCredit) customerRow {
-	row := customerRow{Href: page.CustomerPath(c.ID), Name: c.Label(), ID: idBesideName(c.Customer)}
+func newCustomerRow(v *page.Visit, c shop.CustomerCredit, listed []shop.Customer) customerRow {
+	row := customerRow{Href: page.CustomerPath(c.ID), Name: c.Label(), ID: page.IDAmong(c.Customer, listed)}
 	var credits []string
 	for _, line := range c.Lines {
 		if c.Account || line.Open() {

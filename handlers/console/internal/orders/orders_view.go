@@ -98,7 +98,7 @@ func newOrdersView(l *page.Language, s *ordersSheet) *ordersView {
 		view.EmptyText = l.Say("orders.none")
 	}
 	for _, c := range s.Customers {
-		view.Customers = append(view.Customers, customerRow{Href: page.CustomerPath(c.ID), Name: c.Label(), ID: c.ID})
+		view.Customers = append(view.Customers, customerRow{Href: page.CustomerPath(c.ID), Name: c.Label(), ID: page.IDAmong(c, s.Customers)})
 	}
 	if s.Ticket != "" {
 		view.Ticket = &page.Offer{Label: l.Say("orders.technical", "ID", s.Ticket), Path: "/tickets/" + s.Ticket}

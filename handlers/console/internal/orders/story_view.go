@@ -3,6 +3,7 @@ package orders
 import (
 	"fmt"
 	"html/template"
+	"slices"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/shop/triage"
@@ -99,6 +100,10 @@ func newStoryView(l *page.Language, s *orderSheet) *storyView {
 	}
 	for _, m := range story.Timeline {
 		isBooking := isAtTill && m.Kind == "decided"
+		if at := slices.Index(m.Names, any("Customer")); m.Kind == "decided" && at >= 0 && s.People != nil {
+			m.Names = slices.Clone(m.Names)
+			m.Names[at+1] = s.People.Customer
+		}
 		view.Timeline = append(view.Timeline, momentRow{Kind: m.Kind, Seq: m.Seq, At: m.At, Text: l.Moment(m), IsBooking: isBooking})
 	}
 	for _, t := range story.Tickets {

@@ -139,11 +139,11 @@ func (l *Language) exceptionRemarks(entry till.Entry, x till.Exception) (all []s
 			all = append(all, l.Say("exception.was_shown"))
 		}
 	case till.SoldOnAccount:
-		all = append(all, l.Say("exception.on_account_of", "Name", Visible(entry.CustomerID)))
+		all = append(all, l.Say("exception.on_account_of", "Name", Visible(entry.Customer())))
 	case till.DebtWithoutCash:
-		all = append(all, l.Say("exception.debt."+string(entry.Payments[0].Way), "Name", Visible(entry.CustomerID)))
+		all = append(all, l.Say("exception.debt."+string(entry.Payments[0].Way), "Name", Visible(entry.Customer())))
 	case till.PaymentTakenBack:
-		all = append(all, l.Say("exception.payment_of", "Name", Visible(entry.CustomerID), "Number", entry.ID))
+		all = append(all, l.Say("exception.payment_of", "Name", Visible(entry.Customer()), "Number", entry.ID))
 	}
 	// A mistyped entry has a row of its own for its corrections.
 	if x.Kind == till.Mistyped || !entry.WasMistyped() {

@@ -97,6 +97,17 @@ func LabelOf(tx *outbox.Tx, id, buyer string) (string, error) {
 	return c.Label(), err
 }
 
+// IDAmong is a customer's id if another of a list has the same name, and otherwise "". The id may be a former name.
+func IDAmong(c shop.Customer, list []shop.Customer) string {
+	isNamesake := func(other shop.Customer) bool {
+		return other.ID != c.ID && shop.Fold(other.Label()) == shop.Fold(c.Label())
+	}
+	if c.ID == c.Label() || !slices.ContainsFunc(list, isNamesake) {
+		return ""
+	}
+	return c.ID
+}
+
 // Note is one note for all lines, or none.
 func (n ArticleNames) Note(lines []book.Line) []string {
 	parts := make([]string, len(lines))

@@ -124,7 +124,7 @@ function actRow(e) {
   const { total, handover } = current(e), difference = handover?.difference;
   const off = !isZero(difference) && say(difference.startsWith("-") ? "till.cash.float_short" : "till.cash.float_over") + " " + figure(difference.replace("-", ""));
   return h("li", {},
-    h("span", { class: "what" }, h("b", {}, nameOf(e)), h("small", {}, [moment(e.at), e.who, e.customer_id, e.note, atFirst(e.total, total)].filter(Boolean).join(" · ")),
+    h("span", { class: "what" }, h("b", {}, nameOf(e)), h("small", {}, [moment(e.at), e.who, e.customer_name ?? e.customer_id, e.note, atFirst(e.total, total)].filter(Boolean).join(" · ")),
       off && h("small", { class: "short" }, off)),
     h("b", { class: "num" }, (e.kind === "out" ? "−" : "") + figure(total)), paperLink(e.number), correctButton(e));
 }

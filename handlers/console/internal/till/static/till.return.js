@@ -124,11 +124,15 @@ async function bookReturn() {
 
 // An article that is scanned while its sale is open comes back. Any other text is a search.
 async function entered(text) {
-  const articles = sale && text ? (await api.read("/api/articles", { code: text })).items : [];
-  const codes = articles.flatMap((a) => [a.sku, ...a.former_codes ?? []]); // a line has the code of its day
-  const lines = (sale?.line_items ?? []).flatMap((l, i) => codes.includes(l.sku) ? [i] : []);
-  if (sale && articles.length && !lines.length) return complain(api.fault(409, { refusal: { code: "not_in_sale", name: articles[0].name } }));
-  if (lines.length) return stepQuantity(lines.find((i) => Number(quantityFields()[i].value) < Number(sale.line_items[i].left)) ?? lines[0], 1);
+  const open = sale;
+  if (!open) return search(text, true);
+  const [sales, articles] = await Promise.all([api.read("/api/till/sales", { q: open.sale, code: text }), api.read("/api/articles", { code: text })]);
+  if (sale !== open) return;
+  const lines = sales.items.find((s) => s.sale === open.sale)?.line_items ?? [];
+  const codes = lines.filter((l) => l.has_code).map((l) => l.sku);
+  const meant = sale.line_items.flatMap((l, i) => codes.includes(l.sku) ? [i] : []);
+  if (meant.length) return stepQuantity(meant.find((i) => Number(quantityFields()[i].value) < Number(sale.line_items[i].left)) ?? meant[0], 1);
+  if (articles.items.length) return complain(api.fault(409, { refusal: { code: "not_in_sale", name: articles.items[0].name } }));
   return search(text, true);
 }
 
