@@ -51,6 +51,20 @@ func TestTokenIsShownOnce(t *testing.T) {
 	s.do("GET", editRefund, nil, viewer).wants(403)
 }
 
+// A page clears itself when its login has ended. The first cashier's token closes localhost, and must still be copied.
+func TestTokenStaysOnThePageThatEndsItsLogin(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.do("POST", "/settings/accounts", url.Values{"do": {"add"}, "name": {"ana"}, "role": {"operate"}, "seen": {"0"},
+		"password": {goodPassword}, "again": {goodPassword}}).wants(303)
+	add := func(role string) response {
+		return s.do("POST", "/settings/tokens", url.Values{"name": {role}, "role": {role}, "yours": {goodPassword}})
+	}
+	add("view").wants(200, "comanda_", `data-login="operate:"`, `data-reload-at="/sessions"`)
+	add("cashier").wants(200, "comanda_").never("data-login")
+	s.do("GET", "/login/current", nil, func(r *http.Request) { r.Header.Set("HX-Request", "true") }).wants(401)
+}
+
 func TestAccessChangesNeedTheVisitorsPassword(t *testing.T) {
 	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()

@@ -41,11 +41,9 @@ func TestModulesImportEachOther(t *testing.T) {
 		}
 	}
 	for _, address := range []string{"/till", "/till/return", "/till/drawer", "/till/receive"} {
-		tag := moduleTag.FindStringSubmatch(s.get(address).body)
-		if tag == nil {
-			t.Fatalf("%s has no module", address)
+		for _, tag := range moduleTag.FindAllStringSubmatch(s.get(address).body, -1) {
+			load(tag[1])
 		}
-		load(tag[1])
 	}
 
 	err := fs.WalkDir(tillpages.Topic.Files, ".", func(file string, _ fs.DirEntry, err error) error {

@@ -19,7 +19,7 @@ const cashierToken = "comanda_CASHIER"
 
 // cashiersRoutes are all the routes that need a login and let a cashier in.
 var cashiersRoutes = []string{
-	"POST /logout", "GET /manual/sell", "GET /till/paper/:id", "GET /till/account/:id", "GET /settings/logo",
+	"GET /login/current", "POST /logout", "GET /manual/sell", "GET /till/paper/:id", "GET /till/account/:id", "GET /settings/logo",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /api/till/customers", "GET /api/till/sales",
 	"GET /api/till/printer", "POST /api/till/print-jobs", "GET /api/till/print-jobs/:id",
 	"GET /api/till", "GET /api/till/journal", "GET /api/till/journal/:id", "GET /api/articles", "GET /api/articles/:id",

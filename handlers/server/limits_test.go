@@ -95,7 +95,7 @@ func (a reply) lacks(texts ...string) {
 func TestLimitedLoginAtEveryRoute(t *testing.T) {
 	r := limitedRig(t)
 	limits := login.Limits{Tickets: []string{"expense"}, Signals: []string{"approval"}}
-	want := []string{"GET /", "GET /api/runs", "GET /api/runs/:id", "GET /openapi.json", "GET /runs", "GET /runs/:id", "GET /runs/:id/cancel",
+	want := []string{"GET /", "GET /api/runs", "GET /api/runs/:id", "GET /login/current", "GET /openapi.json", "GET /runs", "GET /runs/:id", "GET /runs/:id/cancel",
 		"GET /runs/:id/signal", "GET /runs/:id/step", "POST /api/runs", "POST /api/runs/:id/cancel", "POST /api/runs/:id/signal",
 		"POST /api/tickets", "POST /runs/:id/act"}
 	for _, key := range [][]string{r.limitedToken("app", limits), r.limitedSession("ana", limits)} {

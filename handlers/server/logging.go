@@ -117,7 +117,7 @@ func isProbe(r *http.Request) bool {
 	if r.URL.Path == "/break" {
 		return r.Method == http.MethodGet
 	}
-	return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" || r.URL.Path == "/metrics"
+	return r.URL.Path == "/healthz" || r.URL.Path == "/readyz" || r.URL.Path == "/metrics" || r.URL.Path == "/login/current"
 }
 
 func shorten(s string) string {

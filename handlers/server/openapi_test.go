@@ -76,7 +76,7 @@ var notForPrograms = []string{
 	"GET /attention/differences", "POST /attention/differences",
 	"GET /runs/matching", "POST /runs/matching",
 	"GET /code", "POST /code", "GET /first-user", "POST /first-user", "GET /network", "POST /network",
-	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
+	"GET /login", "GET /login/current", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",
 	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/live", "POST /settings/apply", "POST /settings/accounts", "POST /settings/tokens",
 	"POST /settings/local-login",

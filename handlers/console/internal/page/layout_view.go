@@ -18,6 +18,8 @@ type layoutView struct {
 	ClockLayout    string
 	RefreshTrigger string // of a live page, for htmx
 	ReloadEvery    int    // seconds, for a browser without scripts; 0 for never
+	Login          string // see loginOf; "" on a page that is open to all
+	ReloadAt       string // the address to load in place of a form's response; "" for any other page
 
 	IsViewOnly      bool
 	HasWholeConsole bool // the visitor is logged in and is neither a cashier nor limited, and the books can be shown
@@ -60,6 +62,7 @@ func (l *Language) layoutOf(s Sheet) layoutView {
 		HTMXConfig:      htmxConfig,
 		ClockLayout:     l.Region.seconds(),
 		RefreshTrigger:  "refresh, sse:changed",
+		Login:           s.login,
 		IsViewOnly:      !s.You.MaySell() && !s.You.IsLimited(),
 		HasWholeConsole: hasRole && !isConfined && !s.IsShut,
 		HomeHref:        "/",
@@ -71,6 +74,9 @@ func (l *Language) layoutOf(s Sheet) layoutView {
 	if s.Live && s.Every > 0 {
 		view.RefreshTrigger += fmt.Sprintf(", every %ds", s.Every)
 		view.ReloadEvery = s.Every
+	}
+	if s.answersForm {
+		view.ReloadAt = s.Path
 	}
 	if s.You.IsCashier() {
 		view.HomeHref = TillPath

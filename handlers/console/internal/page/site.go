@@ -138,6 +138,7 @@ func (c *Site) Routes() []access.Route {
 		c.Get("/manual/:id", c.manualPage),
 		c.Route(http.MethodGet, "/manual/"+tillManual, access.TillView, func(v *Visit) error { return v.showManual(tillManual) }),
 		c.Get("/events", c.events),
+		access.ForLimited(c.Route(http.MethodGet, "/login/current", access.TillView, currentLogin)),
 		BeforeCode(c.Route(http.MethodGet, "/static/:id", access.Open, c.file)),
 		BeforeCode(c.Route(http.MethodGet, "/language", access.Open, c.chooseLanguage)),
 	}

@@ -216,6 +216,8 @@ type Sheet struct {
 	Body      any
 
 	hasTicketSources bool
+	login            string // see loginOf
+	answersForm      bool
 }
 
 type otherLanguage struct{ Code, Name string }
@@ -230,6 +232,7 @@ func (v *Visit) Show(status int, name string, s Sheet) error {
 	s.IsShut = v.Site.IsShut()
 	s.Clock = v.Lang.Time(v.Site.DB.Now().UnixMilli(), "2006-01-02T15:04:05.000")
 	v.Response().Header().Set("Comanda-Clock", s.Clock)
+	v.noteLogin(status, &s)
 	if s.You.IsCashier() || s.You.IsLimited() { // the event stream and the badge tell of everything
 		s.Live, s.Needs = false, ""
 	} else if s.You.Role != "" && name != "login" && !s.IsShut && status < http.StatusInternalServerError {

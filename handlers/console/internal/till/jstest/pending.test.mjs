@@ -47,16 +47,60 @@ test("a closed tab's sale that the cashier drops leaves its cart in the next tab
   assert.equal(await shop.open().booking.adopt(), false);
 });
 
-test("a tab with a cart neither takes a closed tab's sale over nor reports it as abandoned", async (t) => {
+test("a closed tab's sale in doubt is not reported as abandoned", async (t) => {
   const shop = await afterClosedTab(t, requestLost);
-  const other = await shop.openWith(bread);
+  const other = shop.open();
   shop.time += abandonedAfterMs;
 
-  assert.equal(await other.booking.adopt(), false);
   other.voids.start();
   await other.voids.send();
   assert.equal(shop.server.voids.size, 0);
-  assert.equal(await shop.open().booking.adopt(), true);
+});
+
+for (const [outcome, failure, wantsOverdue, totals] of [
+  ["was booked", responseLost, false, ["28", "45"]],
+  ["is booked now", requestLost, true, ["28", "45"]],
+  ["is dropped", requestLost, false, ["45"]],
+]) {
+  test(`a tab keeps its own cart while it settles a closed tab's sale that ${outcome}`, async (t) => {
+    const shop = await afterClosedTab(t, failure);
+    const other = await shop.openWith(bread);
+    other.wantsOverdue = wantsOverdue;
+
+    assert.equal(await other.booking.adopt(), true);
+    const reloaded = other.reload();
+    reloaded.wantsOverdue = wantsOverdue;
+    await reloaded.booking.resume().catch((fault) => assert.match(fault.message, /dropped/));
+    assert.deepEqual(reloaded.cart.lines.map((line) => line.sku), ["BREAD"]);
+    await reloaded.sell();
+    assert.deepEqual(shop.server.totals, totals);
+  });
+}
+
+test("a tab that was frozen does not book the act that the cashier has dropped in another", async (t) => {
+  const shop = new Shop(t);
+  const frozen = await shop.openWith(milk);
+  frozen.tab.update({ holder: "frozen" });
+  await frozen.leaveUnanswered(requestLost);
+  const next = shop.open();
+  await next.booking.adopt();
+  await assert.rejects(next.booking.resume(), /dropped/);
+
+  frozen.booking.retryNow();
+  await assert.rejects(frozen.outcome, /dropped/);
+  assert.deepEqual(shop.server.totals, []);
+});
+
+test("a reloaded tab does not book the act about which another is asking the cashier", async (t) => {
+  const shop = new Shop(t);
+  const first = await shop.openWith(milk);
+  await first.leaveUnanswered(requestLost);
+  const second = shop.open();
+  await second.booking.adopt();
+  await second.leaveUnanswered(requestLost, () => second.booking.resume());
+
+  await assert.rejects(first.reload().booking.resume(), /dropped/);
+  assert.deepEqual(shop.server.totals, []);
 });
 
 test("an open tab keeps its act", async (t) => {

@@ -2,9 +2,9 @@
 import { Booking } from "./booking/booking.mjs";
 import { channelName } from "./booking/storage.mjs";
 import { Voids } from "./booking/voids.mjs";
-import { api, byId, complain, device, figure, fill, h, isZero, measure, moment, newKey, say, tab, till, tillName } from "./till.js";
+import { api, button, byId, complain, device, figure, fill, h, isZero, measure, moment, newKey, say, tab, till, tillName } from "./till.js";
 import { findPrinter, printBooked, printer } from "./till.printer.js";
-import { ask, modal } from "./till.input.js";
+import { ask, modal, quiet } from "./till.input.js";
 import { askApproval, offerSwitch } from "./till.staff.js";
 import { cashRows, isOff } from "./till.cash.js";
 
@@ -17,8 +17,42 @@ export const booking = new Booking({
 });
 
 // book and sell return the entry of their act. If they throw, nothing was booked.
-export const book = (path, request) => booking.book(path, request).then(showBooked);
-export const sell = (cart, payment) => booking.sell(cart, payment).then(showBooked);
+export const book = (path, request) => stopForClosedTabs().then(() => booking.book(path, request)).then(showBooked);
+export const sell = (cart, payment) => stopForClosedTabs().then(() => booking.sell(cart, payment)).then(showBooked);
+
+// The act that the cashier is about to book may be a closed tab's, which she has entered again.
+async function stopForClosedTabs() {
+  if (await tellOfClosedTabs()) throw new Error(say("till.adopted.check"));
+}
+
+let telling = null; // the run of tellOfClosedTabs that is under way
+let refreshPage = () => {};
+
+// tellOfClosedTabs settles the acts that closed tabs have left in doubt, and reports whether there was one. A hidden page
+// leaves them to one that the cashier sees. takesGoods is for a page that has not begun to take scans.
+function tellOfClosedTabs({ takesGoods = false } = {}) {
+  const mayTell = "sells" in till.dataset && !document.hidden && !booking.isPending;
+  if (mayTell && booking.deviceHasPending) telling ??= adoptAll(takesGoods).finally(() => telling = null);
+  return telling ?? Promise.resolve(false);
+}
+
+// An open tab answers for its act sooner than this. While none does, the page takes no scan.
+const lockAfterMs = 500;
+
+async function adoptAll(takesGoods) {
+  for (let hasTold = false; ; hasTold = true) {
+    await quiet();
+    const locking = setTimeout(() => booking.isPending || lockPage(null), lockAfterMs);
+    const hasAdopted = await booking.adopt({ takesGoods });
+    clearTimeout(locking);
+    if (!hasAdopted) {
+      if (!booking.isPending) unlockPage();
+      return hasTold;
+    }
+    await booking.resume().then(showAdopted, tellNotBooked);
+    await refreshPage();
+  }
+}
 
 async function showBooked({ entry, duplicate }) {
   if (entry.kind === "sale") voids.forget(entry.id);
@@ -29,10 +63,11 @@ async function showBooked({ entry, duplicate }) {
   return entry;
 }
 
-// showAdopted tells the outcome of a closed tab's act. If the cashier has only now had it booked, she knows.
+// showAdopted tells the outcome of a closed tab's act. If the cashier has only now had it booked, she sees it as the last
+// act, unless a cart stands in that place.
 async function showAdopted(booked) {
   const { entry } = booked;
-  if (entry.repeat) await ask({ id: "adopted", title: say("till.booked", { What: nameOf(entry) }), lead: say("till.adopted"), extra: receiptOf(entry) });
+  if (entry.repeat || tab.state.cart?.lines.length) await ask({ id: "adopted", title: say("till.booked", { What: nameOf(entry) }), lead: say("till.adopted"), extra: receiptOf(entry) });
   if (entry.repeat && entry.kind === "closing") return showLast(); // the carts of today belong to the next shift
   return showBooked(booked);
 }
@@ -58,11 +93,9 @@ let lock = null; // the dialog that covers the page while an outcome is unknown
 
 function lockPage(fault) {
   lock ??= modal({ id: "unknown", title: say("till.unknown.title"), firm: () => true },
-    h("p", {}, say("till.unknown.text")), h("p", { class: "quiet", role: "status" }), h("button", { type: "button" }));
-  const needsLogin = fault?.status === 401, again = lock.dialog.querySelector("button");
+    h("p", {}, say("till.unknown.text")), h("p", { class: "quiet", role: "status" }), h("p", { class: "wrong", role: "alert" }),
+    button(say("till.unknown.again"), () => booking.retryNow()));
   lock.dialog.querySelector("[role=status]").textContent = fault?.message ?? "";
-  again.textContent = needsLogin ? say("till.login") : say("till.unknown.again");
-  again.onclick = () => needsLogin ? location.reload() : booking.retryNow();
 }
 
 function unlockPage() {
@@ -93,7 +126,7 @@ export const paperLink = (number, label = say("till.print"), copy = true) =>
   h("a", { class: "button", href: "/till/paper/" + encodeURIComponent(number) + (copy ? "?copy=1" : ""), "data-print": true }, label);
 
 const receiptOf = (e) => h("div", {},
-  h("p", {}, h("b", {}, nameOf(e)), [e.number && moment(e.at), e.customer_id, e.note].filter(Boolean).map((text) => " · " + text)),
+  h("p", {}, h("b", {}, nameOf(e)), [e.number && moment(e.at), e.customer_name ?? e.customer_id, e.note].filter(Boolean).map((text) => " · " + text)),
   e.kind !== "delivery" && sums(e.line_items.map((l) => [`${measure(l.quantity, l.unit)} × ${l.name}`, l.total])), moneyOf(e));
 
 // showLast shows the tab's last act on the page that books its kind.
@@ -119,21 +152,33 @@ async function askName() {
   if (name) device.set("name", name);
 }
 
+const closedTabsEveryMs = 1000;
+
 // openTill makes the page ready: the tab is its own, no act is in doubt, and the till has a name.
 export async function openTill(refresh) {
   const named = () => {
     byId("till-name").textContent = say("till.name.is", { Name: tillName() });
     return Promise.all([findPrinter(), refresh?.()]);
   };
+  refreshPage = named;
+  if (booking.isPending || booking.deviceHasPending) lockPage(null); // before the first scan
   byId("till-name").addEventListener("click", () => askName().then(named).catch(complain));
   byId("print-always").checked = !!device.get("print");
   byId("print-always").addEventListener("change", (e) => device.set("print", e.target.checked));
   await tab.claim(new BroadcastChannel(channelName), newKey());
   addEventListener("pagehide", () => tab.release());
   addEventListener("pageshow", (e) => e.persisted && location.reload()); // another page of the tab may have changed the state
-  await named();
-  if (booking.isPending) await booking.resume().then((booked) => booked && showBooked(booked), tellNotBooked).then(named);
-  while ("sells" in till.dataset && await booking.adopt()) await booking.resume().then(showAdopted, tellNotBooked).then(named);
+  try {
+    await named();
+    const show = tab.state.pending?.isOfClosedTab ? showAdopted : showBooked;
+    if (booking.isPending) await booking.resume().then((booked) => booked && show(booked), tellNotBooked).then(named);
+    await tellOfClosedTabs({ takesGoods: true });
+  } finally {
+    if (!booking.isPending) unlockPage();
+  }
+  const watch = () => tellOfClosedTabs().catch(complain);
+  setInterval(watch, closedTabsEveryMs);
+  document.addEventListener("visibilitychange", watch);
   const needsName = !device.get("name") && !("demo" in till.dataset); // a visitor sells at the sample's only till
   if (needsName && "sells" in till.dataset) await askName().then(named).catch(complain);
   offerSwitch();

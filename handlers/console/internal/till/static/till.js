@@ -78,7 +78,6 @@ export function newest(question, show, fail = complain) {
 }
 export function complain(fault) {
   byId("fault").textContent = fault?.message ?? "";
-  if (fault?.status === 401) byId("fault").append(" ", button(say("till.login"), () => location.reload()));
   if (fault && !(fault instanceof Fault)) console.error(fault);
 }
 

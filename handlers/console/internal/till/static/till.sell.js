@@ -1,5 +1,5 @@
 // The page Sell: the one field to scan or search, and the articles to tap.
-import { api, button, byId, complain, figure, fill, h, newest, say, till, typedAmount } from "./till.js";
+import { api, button, byId, figure, fill, h, newest, say, till, typedAmount } from "./till.js";
 import { ask, choose, goHome, keypad, mark, quiet, touchy, typing } from "./till.input.js";
 import { openTill } from "./till.acts.js";
 import { addArticle, cart, changeLine, freeLine, pressed, queue, redraw, showCart, warn } from "./till.cart.js";
@@ -29,7 +29,6 @@ export async function lookUp(code, much, offered) {
     if (/\p{L}/u.test(code) && !scan.value) search(code, "", cart.warnings.at(-1));
   } catch (fault) {
     warn({ text: say("till.sell.not_added", { Code: code.slice(0, 60), Why: fault.message }), code, much, again: !fault.code && fault.status !== 400 });
-    if (fault.status === 401) complain(fault);
   }
 }
 

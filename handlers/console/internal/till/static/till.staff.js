@@ -41,13 +41,13 @@ async function changeCashier() {
     return;
   }
   try {
-    device.set("switched", newKey());
+    device.set("switched", newKey()); // for the tabs of an older release
   } finally {
     location.reload();
   }
 }
 
-// offerSwitch makes the header's name a button. All tabs share the session, so a change in one reloads the others.
+// offerSwitch makes the header's name a button.
 export function offerSwitch() {
   const seller = byId("seller");
   if (!seller) {
@@ -69,8 +69,6 @@ export function offerSwitch() {
       seller.click();
     }
   });
-  const lastSwitch = device.get("switched");
-  addEventListener("storage", () => device.get("switched") === lastSwitch || location.reload());
 }
 
 function lineLabel(l) {
@@ -93,7 +91,7 @@ function actToApprove(e, refusal) {
   const pricedLines = e.kind === "delivery" ? [] : e.line_items;
   return h("div", { class: "act" },
     h("p", {}, h("b", {}, say("till.approval.lacks", { Name: e.who, Rights: reasons.join(" · ") }))),
-    h("p", {}, [say("till.kind." + e.kind), e.customer_id, e.note].filter(Boolean).join(" · ")),
+    h("p", {}, [say("till.kind." + e.kind), e.customer_name ?? e.customer_id, e.note].filter(Boolean).join(" · ")),
     pricedLines.length > 0 && sums(pricedLines.map((l) => [lineLabel(l), l.total])),
     e.kind !== "no_sale" && moneyOf(e));
 }

@@ -1,8 +1,8 @@
 // Books the acts of a till exactly once: sales, returns, payments of debt and moves of cash.
 //
 // An act gets an idempotency key, and is stored in the tab before it is sent. It is then sent again, byte for byte, until
-// the server says what became of it, also after a reload. The server books a key once. If the tab is closed meanwhile, the
-// device's next page takes the act over.
+// the server says what became of it, also after a reload. The server books a key once. If the tab is closed meanwhile, another
+// page of the device takes the act over.
 //
 // The modules of this folder know no page. Storage, network, clock and dialogs are passed in; till.js and till.acts.js
 // pass the browser's.
@@ -22,6 +22,7 @@ import { keyOf, PendingTabs } from "./pending.mjs";
  * @property {string} body JSON, with the idempotency key as its member id.
  * @property {number} at When the cashier asked for it, in Unix milliseconds.
  * @property {boolean} [isOfClosedTab] It is overdue at any age, since the cashier may have entered it elsewhere.
+ * @property {boolean} [leavesGoods] The tab's cart and delivery are not this act's, and stay whatever becomes of it.
  */
 
 /**
@@ -86,6 +87,11 @@ export class Booking {
     return Boolean(this.#tab.state.pending);
   }
 
+  /** Whether an act of any tab does, open or closed. */
+  get deviceHasPending() {
+    return this.#pendingTabs.all.length > 0;
+  }
+
   /** The last entry that this tab has booked. */
   get last() {
     return this.#tab.state.last;
@@ -119,30 +125,39 @@ export class Booking {
       return null;
     }
     this.#view.lock(null);
-    const wasSettledElsewhere = !this.#pendingTabs.all.some(({ pending }) => keyOf(pending) === keyOf(act));
-    return this.#settle(wasSettledElsewhere ? { ...act, isOfClosedTab: true } : act, true);
+    const copy = this.#pendingTabs.of(act);
+    const wasTakenOver = !copy || copy.pending.isOfClosedTab;
+    return this.#settle(wasTakenOver ? { ...act, isOfClosedTab: true } : act, true);
   }
 
   /**
-   * Takes over the act of a tab that was closed without its outcome, with that tab's goods. Call resume next. A tab that has
-   * goods of its own leaves the act to a later page.
+   * Takes over the act of a tab that was closed without its outcome. Call resume next.
+   * @param {object} [options]
+   * @param {boolean} [options.takesGoods] Whether that tab's goods come along, if this one has none. Pass false while
+   *   the cart may be changing.
    * @returns {Promise<boolean>} Whether it has taken one over.
    */
-  async adopt() {
-    for (const { holder } of this.#isIdle ? this.#pendingTabs.all : []) {
+  async adopt({ takesGoods = true } = {}) {
+    for (const { holder } of this.isPending ? [] : this.#pendingTabs.all) {
       const isOpen = await this.#tab.isOpen(holder);
       const closed = this.#pendingTabs.all.find((copy) => copy.holder === holder); // another page may have been faster
-      if (closed && !isOpen && this.#isIdle) { // the cashier may have begun an act meanwhile
-        this.#tab.update({ pending: { ...closed.pending, isOfClosedTab: true }, cart: closed.cart, delivery: closed.delivery });
-        return true;
+      if (!closed || isOpen || this.isPending) { // the cashier may have begun an act meanwhile
+        continue;
       }
+      const pending = { ...closed.pending, isOfClosedTab: true };
+      if (takesGoods && !this.#hasGoods) {
+        this.#tab.update({ pending, cart: closed.cart, delivery: closed.delivery });
+      } else {
+        this.#tab.update({ pending: { ...pending, leavesGoods: true } });
+      }
+      return true;
     }
     return false;
   }
 
-  get #isIdle() {
-    const { pending, cart, delivery } = this.#tab.state;
-    return !pending && !cart?.lines.length && !delivery?.length;
+  get #hasGoods() {
+    const { cart, delivery } = this.#tab.state;
+    return Boolean(cart?.lines.length || delivery?.length);
   }
 
   /** Ends the delay before the next attempt. */
@@ -184,12 +199,13 @@ export class Booking {
         booked = await this.#sendWithApproval(act, false);
       }
       // One write, so that no reload finds a sold cart without its pending act.
-      const cart = booked.entry.kind === "sale" ? undefined : this.#tab.state.cart;
-      const delivery = booked.entry.kind === "delivery" ? undefined : this.#tab.state.delivery;
+      const usedUp = act.leavesGoods ? null : booked.entry.kind;
+      const cart = usedUp === "sale" ? undefined : this.#tab.state.cart;
+      const delivery = usedUp === "delivery" ? undefined : this.#tab.state.delivery;
       this.#tab.update({ pending: undefined, last: booked.entry, cart, delivery });
       return booked;
     } catch (fault) {
-      this.#tab.update({ pending: undefined, cart: this.#cartAfter(fault) });
+      this.#tab.update({ pending: undefined, cart: act.leavesGoods ? this.#tab.state.cart : this.#cartAfter(fault) });
       throw fault;
     } finally {
       this.#pendingTabs.remove(act);
@@ -268,7 +284,9 @@ export class Booking {
    */
   async #send(act, isRetry) {
     const age = Math.abs(this.#now() - act.at); // the clock may have been set back
-    const isOverdue = act.isOfClosedTab || age >= overdueAfterMs;
+    // A tab that the browser has frozen looks closed, so another may have asked the cashier about its act.
+    const wasTakenOver = isRetry && this.#pendingTabs.of(act)?.holder !== this.#tab.state.holder;
+    const isOverdue = act.isOfClosedTab || wasTakenOver || age >= overdueAfterMs;
     const path = isOverdue ? act.path + "?preview=1" : act.path + this.#queryOfAct(isRetry);
     let entry;
     try {

@@ -23,6 +23,11 @@ export class PendingTabs {
     return this.#device.get("pending") ?? [];
   }
 
+  /** @param {PendingAct} act */
+  of(act) {
+    return this.all.find(({ pending }) => keyOf(pending) === keyOf(act));
+  }
+
   /**
    * Adds a copy, or replaces the one with the same act.
    * @param {PendingTab} state

@@ -130,13 +130,16 @@ export class Tab {
       return false;
     }
     return new Promise((resolve) => {
-      const timer = setTimeout(() => resolve(false), holderTimeoutMs);
-      channel.addEventListener("message", (message) => {
-        if (message.data.here === pageId) {
-          clearTimeout(timer);
-          resolve(true);
-        }
-      });
+      /** @param {boolean} isOpen */
+      const end = (isOpen) => {
+        clearTimeout(timer);
+        channel.removeEventListener("message", listen);
+        resolve(isOpen);
+      };
+      /** @param {MessageEvent} message */
+      const listen = (message) => message.data.here === pageId && end(true);
+      const timer = setTimeout(() => end(false), holderTimeoutMs);
+      channel.addEventListener("message", listen);
       channel.postMessage({ who: pageId });
     });
   }
