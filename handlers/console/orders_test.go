@@ -21,7 +21,7 @@ func TestOrdersAreFoundAndFiltered(t *testing.T) {
 	s.decide("ORD-1")
 	s.hold("shop/77", "same payment", "pay_abc")
 	s.update(func(tx *outbox.Tx) error { return shop.In(tx).NameCustomer("CUS-7", "Doña Lupe", "test") })
-	s.get("/orders?q="+url.QueryEscape("dona lupe 2,154")).wants(200, "Matches: customer Doña Lupe (CUS-7), amount MXN 2,154.00", "2 orders · MXN 4,308.00", "possible twin")
+	s.get("/orders?q="+url.QueryEscape("dona lupe 2,154")).wants(200, "Matches: customer Doña Lupe, amount MXN 2,154.00", "2 orders · MXN 4,308.00", "possible twin")
 	s.get("/orders?q=lupe").wants(200, "/customers/CUS-7")
 	s.get("/orders?q=PAY_ABC").wants(200, "Waiting for your decision", "shop/77", "gateway's reference pay_abc")
 	s.get("/orders?state=needs_you&source=%2F&name=lupe&from=2020-01-01").wants(200, "1 order · MXN 2,154.00", "ORD-2")

@@ -95,8 +95,8 @@ func (l *Language) matchedValue(o views.OrderRow, m views.Match) string {
 	switch {
 	case m.Field == "amount", m.Field == "refund":
 		return l.Amount(m.Value, o.Currency)
-	case m.Field == "customer" && m.Value != o.CustomerName:
-		return l.Buyer(o.CustomerName) + " (" + Visible(m.Value) + ")"
+	case m.Field == "customer":
+		return l.Buyer(o.CustomerName)
 	}
 	return Visible(m.Value)
 }
