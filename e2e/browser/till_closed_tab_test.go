@@ -17,12 +17,9 @@ func TestSaleOfAClosedTab(t *testing.T) {
 	d := openTillDay(t)
 	d.api(http.MethodPost, "/api/till/drawer", `{"id":"f","till":"caja 2","kind":"float","amount":"100"}`)
 	sellAndCloseTab := func(crash, code, total string) {
-		d.restart(crash)
 		d.scan(code)
 		d.hasTotal(total, 1)
-		d.payExactly()
-		must(0, d.server.WaitKilled(t.Context()))(t)
-		d.sees("#unknown")
+		d.payWhileServerDies(crash)
 		d.restartWithoutTab()
 	}
 
