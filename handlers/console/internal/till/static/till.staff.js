@@ -1,5 +1,5 @@
 // The dialogs that take a PIN: the change of cashier, and the owner's approval.
-import { api, byId, complain, device, figure, h, isZero, measure, newKey, say } from "./till.js";
+import { api, byId, complain, figure, h, isZero, measure, say } from "./till.js";
 import { ask, quiet } from "./till.input.js";
 import { moneyOf, sums } from "./till.acts.js";
 
@@ -37,17 +37,12 @@ async function changeCashier() {
   }
   const use = (name, pin) => api.call("POST", "/api/till/switch", JSON.stringify({ name, pin }));
   const hasChanged = await askPIN({ ...dialog, ok: say("till.switch.do"), users, use });
-  if (!hasChanged) {
-    return;
-  }
-  try {
-    device.set("switched", newKey());
-  } finally {
+  if (hasChanged) {
     location.reload();
   }
 }
 
-// offerSwitch makes the header's name a button. All tabs share the session, so a change in one reloads the others.
+// offerSwitch makes the header's name a button.
 export function offerSwitch() {
   const seller = byId("seller");
   if (!seller) {
@@ -69,8 +64,6 @@ export function offerSwitch() {
       seller.click();
     }
   });
-  const lastSwitch = device.get("switched");
-  addEventListener("storage", () => device.get("switched") === lastSwitch || location.reload());
 }
 
 function lineLabel(l) {
@@ -93,7 +86,7 @@ function actToApprove(e, refusal) {
   const pricedLines = e.kind === "delivery" ? [] : e.line_items;
   return h("div", { class: "act" },
     h("p", {}, h("b", {}, say("till.approval.lacks", { Name: e.who, Rights: reasons.join(" · ") }))),
-    h("p", {}, [say("till.kind." + e.kind), e.customer_id, e.note].filter(Boolean).join(" · ")),
+    h("p", {}, [say("till.kind." + e.kind), e.customer_name ?? e.customer_id, e.note].filter(Boolean).join(" · ")),
     pricedLines.length > 0 && sums(pricedLines.map((l) => [lineLabel(l), l.total])),
     e.kind !== "no_sale" && moneyOf(e));
 }
