@@ -124,3 +124,13 @@ ticket = "welcome"
 		}
 	}
 }
+
+func TestConfigCheckRefusesJQThatIsTooDeep(t *testing.T) {
+	deep := strings.Repeat("[", 50_000) + strings.Repeat("]", 50_000)
+	settings := "[effect.mail]\nurl = 'https://mail.example/'\n[[workflow.w.step]]\nname = 'a'\neffect = 'mail'\npayload = '" + deep + "'\n"
+	b := newBench()
+	code := b.run("config", "check", filepath.Join(folder(t, "app.toml", settings), "app.toml"))
+	if said := b.out.String(); code != exitFailed || !strings.Contains(said, "line 6") || !strings.Contains(said, "more than 500 levels") || len(said) > 2000 {
+		t.Errorf("it exits with %d, and says %.2000s", code, said)
+	}
+}

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/itchyny/gojq"
+
+	"comanda/schema/jq"
 )
 
 // A payload such as "{amuont: .input.cents}" would hold up every run. Open therefore works out which members each payload
@@ -101,7 +103,7 @@ func (r *registry) checkFields(field string, payload *shape, task Task) {
 
 // shapeOf is the shape of an expression's output.
 func (in scope) shapeOf(expression string, item *shape) *shape {
-	query, err := gojq.Parse(expression)
+	query, err := jq.Parse(expression)
 	if err != nil { // the definition's own check reports it
 		return nil
 	}

@@ -29,7 +29,7 @@ type Program struct {
 // Compile reads an expression that may use the variables, and functions made by gojq.WithFunction. A fault of syntax is a
 // *gojq.ParseError.
 func Compile(source string, variables []string, functions ...gojq.CompilerOption) (*Program, error) {
-	query, err := gojq.Parse(source)
+	query, err := Parse(source)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +53,7 @@ func compileQuery(query *gojq.Query, variables []string, functions ...gojq.Compi
 // Uses reports whether an expression names a function, a variable, or a variable's member such as $with.site. Its comments
 // and texts do not count, and one that can't be read uses nothing.
 func Uses(source, name string) bool {
-	query, err := gojq.Parse(source)
+	query, err := Parse(source)
 	if err != nil {
 		return false
 	}

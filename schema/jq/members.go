@@ -177,7 +177,7 @@ func (p *Program) Excusing(isExcused func(*AbsentError) bool) *Program {
 func (p *Program) Lookups() []*Lookup { return p.lookups }
 
 func compileChecked(source string, variables []string, isNeeded func(*Lookup) bool, takesExcuse bool) (*Program, error) {
-	query, err := gojq.Parse(source)
+	query, err := Parse(source)
 	if err != nil {
 		return nil, err
 	}

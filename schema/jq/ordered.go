@@ -49,7 +49,7 @@ func WithArticle(typeName string) string {
 
 // CompileGuessingOrder is Compile for a program in which each such comparison gives guess.
 func CompileGuessingOrder(source string, variables []string, guess bool) (*Program, error) {
-	query, err := gojq.Parse(source)
+	query, err := Parse(source)
 	if err != nil {
 		return nil, err
 	}

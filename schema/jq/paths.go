@@ -42,7 +42,7 @@ type Analysis struct {
 
 // Analyze returns the zero value for invalid jq.
 func Analyze(source string) Analysis {
-	query, err := gojq.Parse(source)
+	query, err := Parse(source)
 	if err != nil {
 		return Analysis{}
 	}
