@@ -46,6 +46,7 @@ type play struct {
 	mu    sync.Mutex      // the services and the hook run on the relay's goroutines
 	added map[string]bool // the keys of the signals and of the cancellation
 	sent  []request
+	size  treeSize
 
 	// As they were last read.
 	root  *run
@@ -241,11 +242,22 @@ func (p *play) rejectedStep() (step runs.RunStep, found bool) {
 	return step, false
 }
 
-// atPoint cancels the run as soon as the mishap's step is planned. A committed cancellation holds that step back.
+// atPoint is called at each of the engine's crash points.
 func (p *play) atPoint(point string) {
-	if p.mishap.kind != isCancelled || point != "plan.after_commit" {
+	if point != "plan.after_commit" {
 		return
 	}
+	if err := p.checkSize(); err != nil {
+		p.abort(err)
+		return
+	}
+	if p.mishap.kind == isCancelled {
+		p.cancelIfPlanned()
+	}
+}
+
+// cancelIfPlanned cancels the run as soon as the mishap's step is planned. A committed cancellation holds that step back.
+func (p *play) cancelIfPlanned() {
 	var isPlanned bool
 	err := p.driver.DB.View(p.ctx, func(tx *outbox.Tx) error {
 		start, _, err := shop.Operator(tx).KeyHolder(p.mishap.runKey)

@@ -50,6 +50,9 @@ func makeReport(ctx context.Context, c cli.TryConfig, stderr io.Writer) (*report
 func (t *trial) playAll(ctx context.Context) (*report, error) {
 	r := newReport(t)
 	good, err := t.play(ctx, mishap{})
+	if errors.Is(err, errTooManySteps) {
+		return nil, fmt.Errorf("the good path alone has more than %d steps, with those of its children: try it with fewer elements", mostSteps)
+	}
 	if errors.Is(err, errTooManyRequests) {
 		return nil, fmt.Errorf("the good path alone has more than %d requests: try it with fewer elements", mostRequests)
 	}
@@ -69,9 +72,9 @@ func (t *trial) playAll(ctx context.Context) (*report, error) {
 	for i, m := range mishaps {
 		t.progress.done = i + 1
 		played, err := t.play(ctx, m)
-		isOverLimit := errors.Is(err, errTooManyRequests)
+		isOverLimit := errors.Is(err, errTooManyRequests) || errors.Is(err, errTooManySteps)
 		if isOverLimit && isAlone {
-			return nil, fmt.Errorf("this row alone has more than %d requests: try it with fewer elements", mostRequests)
+			return nil, fmt.Errorf("this row alone has more than %d requests or steps: try it with fewer elements", mostRequests)
 		}
 		if isOverLimit {
 			for _, left := range mishaps[i:] {

@@ -266,6 +266,16 @@ func TestItStopsPastItsRequests(t *testing.T) {
 	try(t, settings, "{}", "w", "--show", "c[14] is rejected").says(0, "c[14] is rejected operator: refused")
 }
 
+// The requests of this tree would pass their own limit only after thousands of them have been played.
+func TestLargeTreeIsRefusedWhenItIsPlanned(t *testing.T) {
+	testrun.Slow(t, "plans thousands of children")
+	t.Parallel()
+	parent := func(name, child string) string {
+		return fmt.Sprintf("[[workflow.%s.step]]\nname = 'children'\nworkflow = '%s'\neach = '[range(200)]'\npayload = '{}'\n", name, child)
+	}
+	try(t, oneStep("")+parent("middle", "w")+parent("top", "middle"), "{}", "top").says(1, "more than 5000 steps")
+}
+
 func TestEveryPresetSucceedsWithItsSample(t *testing.T) {
 	testrun.Slow(t, "plays each preset")
 	t.Parallel()
