@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"comanda/schema/effect"
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 )
 
@@ -66,7 +67,7 @@ func (a *answer) mayMislead() bool { return a.ambiguous && !a.isOfKit }
 // told returns a verdict's name, reason and receipt, fit for a ticket's story. An expression that failed gives the verdict "unknown".
 func (a *answer) told(verdict outbox.Verdict, err error) (is string, reason outbox.Reason, receipt string) {
 	if err != nil {
-		verdict = outbox.Verdict{Is: "unknown", Says: err.Error()}
+		verdict = outbox.Verdict{Is: "unknown", Says: translate.Text(err)}
 	}
 	reason = a.reason()
 	if verdict.Says != "" && a.cause == "" {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -73,7 +74,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoi
 		q, err = t.withHeadersOfLastSend(q, o)
 	}
 	if err != nil {
-		l.Unusable = clean(err.Error(), 300)
+		l.Unusable = clean(translate.Text(err), 300)
 		return none
 	}
 	if q.URL == "" {
@@ -109,7 +110,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoi
 	page, err := d.Listed(o, number, a.status, a.header, a.body)
 	l.Rows = append(l.Rows, page.Rows...)
 	if err != nil {
-		l.Unusable = clean(a.hide(err.Error()), 300)
+		l.Unusable = clean(a.hide(translate.Text(err)), 300)
 		return none
 	}
 	switch {

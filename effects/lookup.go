@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 )
 
@@ -42,7 +43,7 @@ func (t *Target) search(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 
 // unwritten is the finding of a lookup whose request could not be written.
 func unwritten(err error) outbox.Finding {
-	return outbox.Finding{Lookup: outbox.Unclear, Detail: clean(err.Error(), 300)}
+	return outbox.Finding{Lookup: outbox.Unclear, Detail: clean(translate.Text(err), 300)}
 }
 
 // PagingDialect is a Dialect whose lookups may search a list of several pages.

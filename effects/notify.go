@@ -55,7 +55,7 @@ func (n *Notifier) Notify(ctx context.Context, cause, state, text string, since 
 		if errors.As(err, &u) {
 			err = u.Err
 		}
-		return translate.Errorf("post the alert: %s", strings.ReplaceAll(err.Error(), n.URL, "the address"))
+		return translate.Errorf("post the alert: %s", strings.ReplaceAll(translate.Text(err), n.URL, "the address"))
 	}
 	defer res.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(res.Body, 64<<10))

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strings"
 
+	"comanda/schema/translate"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 )
@@ -78,7 +79,7 @@ func (t *Target) withLookupResult(a *answer, o outbox.Outgoing, f outbox.Finding
 	}
 	value, err := dialect.LookupResult(o, a.status, a.header, body)
 	if err != nil {
-		return f.Saying(after(f.Reason(), remarkResultFailed(clean(a.conceal(err.Error()), 300))))
+		return f.Saying(after(f.Reason(), remarkResultFailed(clean(a.conceal(translate.Text(err)), 300))))
 	}
 	if value == nil {
 		return f

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/cmdline"
 	"comanda/handlers/settings/config"
+	"comanda/schema/translate"
 )
 
 // awaitSettings comes before a command line is run. If that is serve, and its managed settings are damaged, it serves a page
@@ -31,7 +32,7 @@ func (e Env) awaitSettings(ctx context.Context, args []string) bool {
 	if damaged == nil {
 		return false
 	}
-	log := slog.New(dated{slog.NewTextHandler(e.Stderr, nil), e.Now}) // the log's format is among the settings
+	log := translate.Logger(dated{slog.NewTextHandler(e.Stderr, nil), e.Now}) // the log's format is among the settings
 	page := settingspage.New(damaged, line, log)
 	endpoints, err := e.listenAsBefore(damaged, line, httpserver.New(page, log))
 	if err != nil {

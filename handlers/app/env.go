@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/text/terminal"
 	"comanda/relay/config"
 	"comanda/relay/queue"
+	"comanda/schema/translate"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/platform"
@@ -124,7 +125,7 @@ func (e Env) service() *systemd.Service {
 
 func (e Env) logger(c settings.LogConfig) *slog.Logger {
 	if e.Queue.Logger != nil {
-		return e.Queue.Logger
+		return translate.Logger(e.Queue.Logger.Handler())
 	}
 	return slog.New(dated{c.Logger(e.Stderr).Handler(), e.Now})
 }

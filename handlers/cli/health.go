@@ -21,13 +21,14 @@ import (
 	"comanda/handlers/access/certificate"
 	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
+	"comanda/schema/translate"
 	"comanda/store/wake"
 )
 
 // The address is that of serve, and so is its twin: in a container both read the same settings.
 type healthCmd struct {
 	Addr string        `default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"Where the server listens."`
-	URL  string        `name:"url" placeholder:"URL" help:"The server's base address instead of --addr, such as https://shop.example:8443."`
+	URL  string        `name:"url" placeholder:"URL" help:"The server's base address instead of --addr, such as https://comanda.example:8443."`
 	CA   string        `name:"ca" placeholder:"FILE" help:"Trust the certificates in this PEM file instead of the system's."`
 	Cert string        `name:"tls-cert" placeholder:"FILE" help:"The server's certificate. comanda asks --addr over TLS, and accepts only this certificate."`
 	Wait time.Duration `default:"0s" placeholder:"DURATION" help:"Keep asking for this long until the server is ready, 0 to 1h."`
@@ -89,7 +90,7 @@ func (c *healthCmd) Run(s *session) error {
 // base is the address to ask at, without a slash at its end. A server that listens everywhere listens here too.
 func (c *healthCmd) base() (string, error) {
 	if c.URL != "" {
-		noBase := settings.Usage(errors.New("--url must be the server's base address such as https://shop.example:8443"))
+		noBase := settings.Usage(errors.New("--url must be the server's base address such as https://comanda.example:8443"))
 		u, err := url.Parse(c.URL)
 		if err != nil {
 			return "", noBase
@@ -248,5 +249,5 @@ func plainly(err error) string {
 		}
 		err = u.Err
 	}
-	return err.Error()
+	return translate.Text(err)
 }

@@ -1,8 +1,7 @@
 package cli
 
 import (
-	"log/slog"
-
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
@@ -21,7 +20,7 @@ type migration struct {
 func (c *migrateCmd) Run(s *session) error {
 	opt, done := s.withProgress()
 	defer done()
-	opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	opt.Log = settings.LogConfig{Level: "warn"}.Logger(s.program.Stderr)
 	opt.RemakeEmpty = true
 	var m migration
 	var path string

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/cmdline"
 	"comanda/handlers/text/terminal"
+	"comanda/schema/translate"
 	"comanda/store/db"
 )
 
@@ -89,20 +90,21 @@ func (p Program) usageCode() int {
 
 // advice is the error's text with what to do about it, where the error does not say so itself.
 func advice(err error) string {
+	text := translate.Text(err)
 	switch {
 	case db.FromServer(err) && !errors.Is(err, db.ErrUnknownOutcome):
 	case errors.Is(err, db.ErrBusy):
-		return "another process is writing to the file and did not make room: try again in a moment (" + err.Error() + ")"
+		return "another process is writing to the file and did not make room: try again in a moment (" + text + ")"
 	case errors.Is(err, db.ErrFull):
-		return "the disk is full, nothing was written: free some space and try again (" + err.Error() + ")"
+		return "the disk is full, nothing was written: free some space and try again (" + text + ")"
 	case db.IsDamage(err):
 		// The same advice as WayOut in store/db, which this package can't import.
 		return "the file is damaged: stop every comanda on it, then run `comanda repair`, or restore it from a backup, " +
-			"as `comanda help file` shows (" + err.Error() + ")"
+			"as `comanda help file` shows (" + text + ")"
 	case errors.Is(err, db.ErrUnknownOutcome):
-		return err.Error() + ": look whether it was written before you try again"
+		return text + ": look whether it was written before you try again"
 	}
-	return err.Error()
+	return text
 }
 
 func isUsage(err error) bool {

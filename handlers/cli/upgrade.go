@@ -2,7 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"log/slog"
 	"strings"
 
 	"comanda/handlers/ops/changelog"
@@ -14,7 +13,7 @@ import (
 )
 
 type upgradeCmd struct {
-	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the steps that you must take, and the orders that would change. The shop can keep running."`
+	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the steps that you must take, and the orders that would change. The server can keep running."`
 	NoBackup bool `env:"-" help:"Skip the backup before the upgrade."`
 	fileFlag
 	jsonFlag
@@ -43,7 +42,7 @@ func (c *upgradeCmd) Run(s *session) error {
 		if db.IsURL(c.DB) && !c.NoBackup {
 			return settings.NeedsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
 		}
-		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+		opt.Log = settings.LogConfig{Level: "warn"}.Logger(s.program.Stderr)
 		if err := s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil }); err != nil {
 			return err
 		}

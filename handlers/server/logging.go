@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/server/problem"
 	"comanda/handlers/shop/triage"
+	"comanda/schema/translate"
 )
 
 const (
@@ -47,7 +48,7 @@ func notInRequestID(r rune) bool {
 	return !strings.ContainsRune("-_.:/+=", r)
 }
 
-// observe is outermost: it names the request, writes its error if there is one, and logs one line.
+// observe names the request, writes its error if there is one, and logs one line.
 func (s *Server) observe(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		begun := s.opt.Now()
@@ -92,7 +93,7 @@ func (s *Server) logRequest(c echo.Context, p *problem.Problem, took time.Durati
 		fields = append(fields, slog.String("result", a.Status), slog.String("event_id", a.EventID), slog.String("order_id", a.OrderID))
 	}
 	if p != nil {
-		fields = append(fields, slog.String("problem", p.Name), slog.String("error", p.Error()))
+		fields = append(fields, slog.String("problem", p.Name), slog.String("error", translate.Text(p)))
 	}
 	s.opt.Log.LogAttrs(context.WithoutCancel(r.Context()), level(r, c.Response().Status), "request", fields...)
 }

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 
 	"comanda/handlers/text/terminal"
+	"comanda/schema/translate"
 )
 
 // LogConfig says how the program logs.
@@ -27,9 +28,9 @@ func (c LogConfig) Logger(w io.Writer) *slog.Logger {
 	_ = level.UnmarshalText([]byte(c.Level)) // the command line has checked it
 	opt := &slog.HandlerOptions{Level: level}
 	if c.Format == "json" {
-		return slog.New(slog.NewJSONHandler(spelled{w}, opt))
+		return translate.Logger(slog.NewJSONHandler(spelled{w}, opt))
 	}
-	return slog.New(slog.NewTextHandler(w, opt))
+	return translate.Logger(slog.NewTextHandler(w, opt))
 }
 
 // spelled is a writer of lines of JSON, see terminal.SpellOut.

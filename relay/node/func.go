@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"comanda/schema/effect"
+	"comanda/schema/translate"
 	"comanda/schema/workflow"
 	"comanda/store/enqueue"
 	"comanda/store/outbox"
@@ -131,7 +132,7 @@ func replyWith(result any, maxBytes int) outbox.Reply {
 
 // replyOf is the meaning of a function's error.
 func replyOf(err error) outbox.Reply {
-	reply := outbox.Reply{Evidence: outbox.Unknown, Detail: storable(fmt.Sprintf("%.500s", err))}
+	reply := outbox.Reply{Evidence: outbox.Unknown, Detail: storable(fmt.Sprintf("%.500s", translate.Text(err)))}
 	var later *effect.LaterError
 	switch {
 	case errors.Is(err, effect.ErrPermanent):

@@ -10,6 +10,8 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
+
+	"comanda/schema/translate"
 )
 
 // Config describes a [Queue]. Only Database and Tasks are required. The same Config serves [Open], and as Env.Queue a program with
@@ -92,6 +94,7 @@ func (c Config) withDefaults() Config {
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	}
+	c.Logger = translate.Logger(c.Logger.Handler())
 	if c.TracerProvider == nil {
 		c.TracerProvider = noop.NewTracerProvider()
 	}

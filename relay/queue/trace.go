@@ -12,6 +12,7 @@ import (
 	"go.opentelemetry.io/otel/codes"
 	"go.opentelemetry.io/otel/trace"
 
+	"comanda/schema/translate"
 	"comanda/schema/workflow"
 	"comanda/store/enqueue"
 	"comanda/store/runs"
@@ -58,7 +59,7 @@ func (q *Queue) add(ctx context.Context, tx Tx, t enqueue.Ticket) (added bool, e
 	added, err = q.insert(ctx, tx, t)
 	span.SetAttributes(attribute.Bool("comanda.added", added))
 	if err != nil {
-		failSpan(span, errorTypeOf(err), err.Error())
+		failSpan(span, errorTypeOf(err), translate.Text(err))
 	}
 	return added, err
 }

@@ -15,6 +15,7 @@ import (
 
 	"comanda/relay/internal/send"
 	"comanda/relay/node"
+	"comanda/schema/translate"
 	"comanda/store/appdb"
 	"comanda/store/enqueue"
 	"comanda/store/outbox"
@@ -324,7 +325,7 @@ func (t *transactions) lookup(ctx context.Context, ticket enqueue.Ticket, _ int)
 		return kept.replay(digest)
 	}
 	if err != nil { // it is not wrapped, since it proves nothing about the function's call
-		return nil, errors.New("put a fence into comanda_tx_results: " + err.Error())
+		return nil, errors.New("put a fence into comanda_tx_results: " + translate.Text(err))
 	}
 	return nil, rolledBack(errors.New("comanda_tx_results has no outcome, so its function has committed nothing"))
 }
@@ -416,9 +417,9 @@ func (t *transactions) explainLostSavepoint(ctx context.Context, tx *sql.Tx, key
 	}
 	switch {
 	case errors.Is(failure, ErrUnavailable):
-		return errorOf(ErrUnavailable, "%s", failure)
+		return errorOf(ErrUnavailable, "%s", translate.Text(failure))
 	case isOrdinaryFailure:
-		return errors.New(failure.Error())
+		return errors.New(translate.Text(failure))
 	case ctx.Err() != nil:
 		const advice = "its function has outlasted its timeout; an Add in it must be given its tx, or waits for the write lock"
 		return fmt.Errorf("%s: %w", advice, ctx.Err())

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"comanda/schema/health"
+	"comanda/schema/translate"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/platform"
@@ -140,7 +141,7 @@ func (b *Backups) make(ctx context.Context, extra bool) bool {
 	b.change(func(s *backup.BackupState) {
 		s.Doing, s.Failure = "", ""
 		if hasFailed(ctx, err) {
-			s.Failure = err.Error() // the watchdog logs it
+			s.Failure = translate.Text(err) // the watchdog logs it
 		}
 	})
 	if err == nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
+	"comanda/schema/translate"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -116,7 +117,7 @@ func (c Care) run(ctx context.Context, t Task, tick time.Time) {
 	}
 	level := slog.LevelInfo
 	if err != nil {
-		level, outcome = slog.LevelWarn, retain.TaskFailed+err.Error()
+		level, outcome = slog.LevelWarn, retain.TaskFailed+translate.Text(err)
 	}
 	c.Log.Log(ctx, level, "task", "task", t.Name, "run_at", tick.Format(time.RFC3339), "outcome", outcome, "took", time.Since(began))
 	if err := c.write(ctx, func(tx *outbox.Tx) error {

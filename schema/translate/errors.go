@@ -64,7 +64,10 @@ func (s *sentence) In(lang string) string {
 }
 
 // In says an error in a language. The parts that have no translation stay English, such as the words of a plain wrapper.
-func In(err error, lang string) string {
+// A timeout is in plain words, as in Text.
+func In(err error, lang string) string { return withPlainTimeout(translated(err, lang), err, lang) }
+
+func translated(err error, lang string) string {
 	if s, speaks := err.(speaker); speaks {
 		return s.In(lang)
 	}

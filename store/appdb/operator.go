@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store/appdb/apptable"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -136,7 +137,7 @@ func ownStatus(ctx context.Context, db *outbox.DB) (Status, error) {
 	})
 	if err != nil { // the counts may be those of a read that was rejected
 		status = Status{Path: status.Path, AwaitsChoice: status.AwaitsChoice}
-		status.Error = err.Error()
+		status.Error = translate.Text(err)
 	}
 	return status, nil
 }

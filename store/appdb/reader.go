@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store/appdb/apptable"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -165,7 +166,7 @@ func Attach(r *Reader, tx *outbox.Tx) error {
 		return err
 	}
 	if err := r.claim(s); err != nil {
-		return db.Refuse("the application's file %s can't be read: %s", s.path, err)
+		return db.Refuse("the application's file %s can't be read: %s", s.path, translate.Text(err))
 	}
 	return nil
 }

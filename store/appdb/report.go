@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"comanda/schema/health"
+	"comanda/schema/translate"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/platform"
@@ -45,7 +46,7 @@ func (r *Reader) publish(ctx context.Context, o *outcome) {
 	next := report{Path: o.path, HasTable: !r.lacksTable.Load(), View: viewOf(o.path)}
 	isUnreadable := o.err != nil && !errors.Is(o.err, errUndecided) && !errors.Is(o.err, errUnfinished)
 	if isUnreadable {
-		next.Error = o.err.Error()
+		next.Error = translate.Text(o.err)
 	}
 	warnings := r.Problems().AtLeast(health.Warning)
 	if o.err == nil && len(warnings) > 0 {

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
 	"comanda/store/wake"
@@ -109,7 +110,7 @@ func (c *checker) newRequest(ctx context.Context, name, payload string) request 
 
 func (c *checker) sendOnce(ctx context.Context, r request) response {
 	if r.err != nil {
-		return response{Reply: outbox.Reply{Evidence: outbox.NotSent, Detail: "the request could not be built: " + r.err.Error()}}
+		return response{Reply: outbox.Reply{Evidence: outbox.NotSent, Detail: "the request could not be built: " + translate.Text(r.err)}}
 	}
 	var seen observed
 	began := time.Now()

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/minio/minio-go/v7"
+
+	"comanda/schema/translate"
 )
 
 // Code is the cause of a Failure. The console has a text for each.
@@ -51,7 +53,7 @@ type Failure struct {
 func (f Failure) Error() string { return strings.TrimSuffix(string(f.Code)+": "+f.Detail, ": ") }
 
 func failure(code Code, cause error) Failure {
-	return Failure{Code: code, Detail: fmt.Sprintf("%.300s", cause)}
+	return Failure{Code: code, Detail: fmt.Sprintf("%.300s", translate.Text(cause))}
 }
 
 // codeOf is "" unless the error is a Failure.

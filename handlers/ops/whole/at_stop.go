@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"comanda/schema/translate"
 )
 
 // StopOutcome says how the backup of an orderly stop has ended.
@@ -35,7 +37,7 @@ func (k *Keeper) SaveAtStop(ctx context.Context) Stop {
 	k.readNote()
 	s, err := k.standing(ctx)
 	if err != nil {
-		return k.noteStop(ctx, StopFailed, err.Error())
+		return k.noteStop(ctx, StopFailed, translate.Text(err))
 	}
 	if s.Stick.Detail == "" {
 		return k.noteStop(ctx, "", "")
@@ -60,7 +62,7 @@ func (k *Keeper) SaveAtStop(ctx context.Context) Stop {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return unfinished
 	}
-	return k.noteStop(ctx, StopFailed, err.Error())
+	return k.noteStop(ctx, StopFailed, translate.Text(err))
 }
 
 func (k *Keeper) noteStop(ctx context.Context, outcome StopOutcome, detail string) (stop Stop) {

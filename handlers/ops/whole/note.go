@@ -52,10 +52,10 @@ func failureOf(err error) stickFailure {
 	}
 	for kind, known := range failureKinds {
 		if errors.Is(err, known) {
-			return stickFailure{Kind: kind, Text: err.Error()}
+			return stickFailure{Kind: kind, Text: translate.Text(err)}
 		}
 	}
-	return stickFailure{Text: err.Error()}
+	return stickFailure{Text: translate.Text(err)}
 }
 
 func (f stickFailure) Error() string { return f.Text }

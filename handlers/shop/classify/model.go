@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"comanda/handlers/access/secret"
+	"comanda/schema/translate"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -105,14 +106,14 @@ func (m *Model) next(ctx context.Context, _ wake.Cause) (wait wake.Next) {
 	o, found, err := m.oldestUnclassified(ctx)
 	switch {
 	case err != nil:
-		return m.failed(ctx, failure{kind: "file", says: err.Error()})
+		return m.failed(ctx, failure{kind: "file", says: translate.Text(err)})
 	case !found:
 		return wake.Asleep()
 	}
 	label, f := m.ask(ctx, o.LineItems)
 	if ctx.Err() == nil && (f.kind == "" || f.counts) {
 		if err := m.keep(ctx, o, label, f.kind); err != nil {
-			f = failure{kind: "file", says: err.Error()}
+			f = failure{kind: "file", says: translate.Text(err)}
 		}
 	}
 	if f.kind != "" {

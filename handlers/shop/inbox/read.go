@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/shop/order"
 	"comanda/handlers/shop/triage"
 	"comanda/schema/book"
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -220,7 +221,7 @@ func (r reading) settleFailed(tx *outbox.Tx) error {
 		return shop.In(tx).KeepWaiting(d)
 	}
 	d.State = shop.DeliveryAside
-	d.Reason = r.err.Error()
+	d.Reason = translate.Text(r.err)
 	_, err := shop.In(tx).SettleDelivery(d)
 	return err
 }

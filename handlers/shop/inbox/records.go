@@ -12,6 +12,7 @@ import (
 	"comanda/handlers/shop/mapping"
 	"comanda/handlers/shop/vendor"
 	"comanda/schema/book"
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/wake"
@@ -131,7 +132,7 @@ func (b *Inbox) grant(ctx context.Context, w shop.RecordWish) {
 		case errors.Is(failure, vendor.ErrNoRecords):
 			return shop.In(tx).DropWish(w)
 		}
-		return shop.In(tx).EndWish(w, cause, failure.Error())
+		return shop.In(tx).EndWish(w, cause, translate.Text(failure))
 	})
 	if err != nil { // the relay's wait has an end of its own
 		b.log.Warn("an order's records were read, and can't be written down", "source", w.Source, "order_id", w.OrderID, "error", err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -226,7 +227,7 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 			row.PullError, row.PullFailures = "", 0
 			row = got.noted(row, slowest)
 		} else {
-			row.PullError = failure.Error()
+			row.PullError = translate.Text(failure)
 			row.PullFailures++
 		}
 		stillOurs := row.PullAt == t.row.PullAt

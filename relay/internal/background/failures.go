@@ -3,6 +3,8 @@ package background
 import (
 	"log/slog"
 	"time"
+
+	"comanda/schema/translate"
 )
 
 // Failures tracks consecutive failed passes, mostly caused by the disk. It logs them once, and spaces the retries up to
@@ -24,7 +26,7 @@ func (t *Failures) Failed(err error) {
 	if t.failures == 1 {
 		t.since = time.Now()
 	}
-	if text := err.Error(); text != t.said && t.failures <= 3 { // errors that alternate must not fill the log
+	if text := translate.Text(err); text != t.said && t.failures <= 3 { // errors that alternate must not fill the log
 		t.said = text
 		t.Log.Warn("pass failed; it is tried again, and this is said once", "error", err)
 		return

@@ -3,6 +3,7 @@ package local
 import (
 	"fmt"
 
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 )
 
@@ -16,7 +17,8 @@ func reasonOf(err error) outbox.Reason {
 	if f, isOurs := err.(failure); isOurs {
 		return outbox.Reason(f)
 	}
-	return outbox.NewReason(err.Error(), outbox.CauseEffectFailed, "kind", "error", "answer", err.Error())
+	text := translate.Text(err)
+	return outbox.NewReason(text, outbox.CauseEffectFailed, "kind", "error", "answer", text)
 }
 
 var (

@@ -252,7 +252,7 @@ func (r *Runner) log(settled []settlement) {
 		}
 		attrs := claims.TicketAttrs(s.ticket, s.outcome, s.took)
 		if s.err != nil {
-			attrs = append(attrs, slog.String("error", s.err.Error()))
+			attrs = append(attrs, slog.Any("error", s.err))
 		}
 		r.opt.Log.LogAttrs(context.Background(), level, "ticket", attrs...)
 	}

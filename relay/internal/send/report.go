@@ -50,7 +50,7 @@ func (s *Sender) Report(j *job.Job, e *job.End, began time.Time) claims.Tally {
 	if e.Err != nil {
 		level = slog.LevelError
 		observed = claims.OutcomeUnsettled
-		attrs = append(attrs, slog.String("error", e.Err.Error()))
+		attrs = append(attrs, slog.Any("error", e.Err))
 	}
 	if outbox.IsStepKey(j.Ticket.Key) && s.target.Log.Enabled(context.Background(), level) {
 		attrs = append(attrs, s.runLog.StepAttrs(&j.Ticket)...)

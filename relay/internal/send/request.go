@@ -8,6 +8,7 @@ import (
 	"comanda/relay/internal/claims"
 	"comanda/relay/internal/job"
 	"comanda/relay/internal/rules"
+	"comanda/schema/translate"
 	"comanda/store"
 	"comanda/store/outbox"
 )
@@ -53,7 +54,7 @@ func (s *Sender) buildRequest(ctx context.Context, j *job.Job) *job.End {
 		return ended
 	}
 	if err != nil {
-		return s.target.ParkAs(j, "undecodable", rules.Undecodable(j.Outgoing.Hide(err.Error())))
+		return s.target.ParkAs(j, "undecodable", rules.Undecodable(j.Outgoing.Hide(translate.Text(err))))
 	}
 	if !isFrozen {
 		j.Request = request

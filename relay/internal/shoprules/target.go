@@ -6,6 +6,7 @@ import (
 
 	"comanda/relay/internal/job"
 	"comanda/relay/internal/rules"
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -103,7 +104,7 @@ func (at *atTarget) CheckRequest(of *job.Job, request outbox.Request, err error)
 	case mayPay(err):
 		return at.target.Park(of, reasonRecordMayPay)
 	case err != nil && outbox.IsRefund(j.Ticket.EffectType):
-		return at.parkUnbuilt(j, rules.Undecodable(j.Outgoing.Hide(err.Error())))
+		return at.parkUnbuilt(j, rules.Undecodable(j.Outgoing.Hide(translate.Text(err))))
 	case err == nil && at.target.IsFrozen(of) && j.isFrozenRefundOfZero() && !request.Restocks:
 		return at.target.Park(of, reasonReleaseMayPay)
 	}

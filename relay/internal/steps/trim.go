@@ -9,6 +9,7 @@ import (
 	"comanda/relay/internal/background"
 	"comanda/relay/internal/job"
 	"comanda/relay/internal/planner"
+	"comanda/schema/translate"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
@@ -120,6 +121,6 @@ func (r *Rules) TrimFinding(j *job.Job, f outbox.Finding) outbox.Finding {
 }
 
 func withMissingResult(response outbox.Reason, err error) outbox.Reason {
-	detail := response.Detail + "; the step's result is missing: " + err.Error()
-	return outbox.NewReason(detail, outbox.CauseAnswered, "kind", "result_failed", "text", err.Error()).Quoting(response)
+	detail := response.Detail + "; the step's result is missing: " + translate.Text(err)
+	return outbox.NewReason(detail, outbox.CauseAnswered, "kind", "result_failed", "text", translate.Text(err)).Quoting(response)
 }

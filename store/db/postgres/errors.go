@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"comanda/schema/translate"
 )
 
 // Fault is the kind of an error, as far as package db acts on it.
@@ -34,6 +36,7 @@ type failure struct {
 	kind Fault
 }
 
+func (f failure) Error() string { return translate.Text(f.error) }
 func (f failure) Unwrap() error { return f.error }
 
 func refuse(format string, args ...any) error { return failure{fmt.Errorf(format, args...), Refused} }
@@ -102,7 +105,7 @@ func FaultOf(err error) Fault {
 
 // connectError words the error of a connection that could not be made.
 func (a address) connectError(err error) error {
-	cause, advice := strings.Join(strings.Fields(err.Error()), " "), "check that the server runs and can be reached from here, and that its disk is not full"
+	cause, advice := strings.Join(strings.Fields(translate.Text(err)), " "), "check that the server runs and can be reached from here, and that its disk is not full"
 	if e, is := errors.AsType[*pgconn.PgError](err); is {
 		cause = e.Message
 	}

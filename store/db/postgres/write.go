@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"comanda/schema/translate"
 )
 
 // Writer is the connection on which a process writes. One goroutine uses it at a time.
@@ -238,7 +240,7 @@ func (w *Writer) findOut(ctx context.Context, token int64, isOptimistic bool, ca
 		return ask
 	})
 	if err != nil {
-		return 0, failure{fmt.Errorf("%v; when asked for the outcome: %v", cause, err), Unknown}
+		return 0, failure{fmt.Errorf("%s; when asked for the outcome: %s", translate.Text(cause), translate.Text(err)), Unknown}
 	}
 	if all[0].Len() == 0 {
 		return 0, cause

@@ -18,6 +18,7 @@ import (
 	"comanda/handlers/ops/drives"
 	"comanda/handlers/ops/offsite"
 	"comanda/handlers/ops/whole"
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/wake"
 )
@@ -145,7 +146,7 @@ func backupFault(v *page.Visit, err error) *page.Flash {
 	if errors.Is(err, whole.ErrFlawed) {
 		word = "backups.fault.flawed"
 	}
-	return &page.Flash{Text: v.Lang.Say(word), Warn: true, Notes: []string{err.Error()}}
+	return &page.Flash{Text: v.Lang.Say(word), Warn: true, Notes: []string{translate.Text(err)}}
 }
 
 // showKey is POST /backups/key. Only its own answer has the key, and no backup is made for it before the owner has kept it.

@@ -15,6 +15,7 @@ import (
 	"comanda/handlers/ops/recovery"
 	"comanda/handlers/ops/whole"
 	"comanda/handlers/settings/config"
+	"comanda/schema/translate"
 )
 
 const bucketPath = "/restore/bucket"
@@ -55,7 +56,7 @@ func downloadRefusal(l *page.Language, err error) *page.Flash {
 	if refusal := bucketRefusal(l, err); refusal != nil {
 		return refusal
 	}
-	return &page.Flash{Text: l.Say("bucket.failed"), Notes: []string{err.Error()}}
+	return &page.Flash{Text: l.Say("bucket.failed"), Notes: []string{translate.Text(err)}}
 }
 
 // findBackups is POST /restore/bucket: a bucket, a credential that may read, and the recovery key.
