@@ -67,24 +67,13 @@ func (g *Gate) behind(r Route) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
-		c.Set(stillKey, func() bool {
-			_, err := g.admit(c.Request(), r)
-			return !errors.As(err, new(*Refusal))
-		})
+		request := c.Request()
+		c.Set(recheckKey, recheck(func() (Visitor, error) { return g.admit(request, r) }))
 		return r.Handler(c)
 	}
 }
 
-const (
-	visitorKey = "comanda.visitor"
-	stillKey   = "comanda.still"
-)
-
-// StillWelcome checks the visitor of a long request again, since the session may have ended meanwhile.
-func StillWelcome(c echo.Context) bool {
-	still, ok := c.Get(stillKey).(func() bool)
-	return ok && still()
-}
+const visitorKey = "comanda.visitor"
 
 // VisitorOf is the visitor of this request, also one whose role was not enough.
 func VisitorOf(c echo.Context) Visitor {

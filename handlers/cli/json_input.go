@@ -1,15 +1,14 @@
 package cli
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strings"
-	"unicode/utf8"
 
 	"comanda/handlers/settings"
+	"comanda/handlers/text/strictjson"
 	"comanda/handlers/text/textfile"
 	"comanda/schema/workflow"
 )
@@ -32,7 +31,7 @@ func (f inputFlag) input() (string, error) {
 	if len(text) > workflow.MaxPayload {
 		return "", settings.Usage(errors.New(example))
 	}
-	if err := checkJSON(text); err != nil {
+	if err := strictjson.CheckSyntax(text); err != nil {
 		return "", settings.Usage(fmt.Errorf("%s; it %w", example, err))
 	}
 	return text, nil
@@ -53,24 +52,8 @@ func readJSONFile(path string, mostBytes int) (string, error) {
 		return "", fmt.Errorf("%s is larger than %d MiB", path, mostBytes>>20)
 	}
 	text := string(textfile.Decode(content))
-	if err := checkJSON(text); err != nil {
+	if err := strictjson.CheckSyntax(text); err != nil {
 		return "", fmt.Errorf("%s %w", path, err)
 	}
 	return strings.TrimSpace(text), nil
-}
-
-// checkJSON returns the predicate of a sentence, with the position of a syntax error.
-func checkJSON(text string) error {
-	if !utf8.ValidString(text) {
-		return errors.New("is not text in UTF-8")
-	}
-	err := json.Unmarshal([]byte(text), new(json.RawMessage))
-	syntax, isSyntax := errors.AsType[*json.SyntaxError](err)
-	if !isSyntax {
-		return err
-	}
-	before := text[:max(0, syntax.Offset-1)]
-	line := 1 + strings.Count(before, "\n")
-	column := 1 + utf8.RuneCountInString(before[strings.LastIndex(before, "\n")+1:])
-	return fmt.Errorf("is not JSON in line %d, column %d: %w", line, column, err)
 }

@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
+	"comanda/handlers/text/strictjson"
 )
 
 // TryConfig says what `comanda try` plays.
@@ -54,7 +55,7 @@ func readResponses(given string) (all map[string]json.RawMessage, err error) {
 	case text == "":
 		return nil, nil
 	case text[0] == '{':
-		if err := checkJSON(text); err != nil {
+		if err := strictjson.CheckSyntax(text); err != nil {
 			return nil, fmt.Errorf("it %w", err)
 		}
 	default:

@@ -33,11 +33,21 @@ func (b *bounded) Read(p []byte) (int, error) {
 	if more := min(b.read, httpjson.MaxBody) - freeBody - b.counted; more > 0 { // bytes beyond httpjson.MaxBody are not kept
 		b.counted += more
 		if b.all.Add(more) > mostBodies {
-			_, _ = io.CopyN(io.Discard, b.ReadCloser, httpjson.DropBody-b.read) // a sender that writes before it reads sees the answer
 			return 0, problem.NotNow("busy", 1, "too many large bodies at once; nothing was kept", nil)
 		}
 	}
 	return n, err
+}
+
+// Close gives the body's share of the room back. A handler calls it before a long wait, once it holds nothing of the body.
+func (b *bounded) Close() error {
+	b.giveBack()
+	return b.ReadCloser.Close()
+}
+
+func (b *bounded) giveBack() {
+	b.all.Add(-b.counted)
+	b.read, b.counted = 0, 0
 }
 
 // boundBodies refuses a body that would take the process past mostBodies.
@@ -47,7 +57,7 @@ func (s *Server) boundBodies(next echo.HandlerFunc) echo.HandlerFunc {
 		b := &bounded{ReadCloser: r.Body, all: &s.bodyBytes}
 		r.Body = b
 		defer func() {
-			s.bodyBytes.Add(-b.counted)
+			b.giveBack()
 			r.Body = b.ReadCloser // with its own reader back, net/http answers without waiting for a large body
 		}()
 		return next(c)

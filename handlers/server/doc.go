@@ -25,7 +25,7 @@
 //   - Refused bodies are kept, at a bounded pace, and keeping them never holds up an answer:
 //     TestRefusedBodiesAreKept, TestKeeperNeverWaits.
 //
-// The manual's page reference-limits has the limits under load. They are set in server.go, bodies.go and turns.go.
+// The manual's page reference-limits has the limits under load. They are set in server.go, bodies.go, linger.go and turns.go.
 //
 // # Senders
 //

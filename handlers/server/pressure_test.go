@@ -24,7 +24,7 @@ import (
 // beside them, and all room comes back.
 func TestBodiesAreBounded(t *testing.T) {
 	r := newRig(t)
-	const large = 24 // MiB on their way at once, of 16 that may be
+	const large = mostBodies / httpjson.MaxBody // as many as fit
 	addr := strings.TrimPrefix(r.http.URL, "http://")
 	open := make([]net.Conn, large)
 	for i := range open {
@@ -44,9 +44,9 @@ func TestBodiesAreBounded(t *testing.T) {
 		sent.Go(func() { _, _ = c.Write(bytes.Repeat([]byte(" "), httpjson.MaxBody-1)) }) // and the last byte never
 	}
 	sent.Wait()
-	testrun.Await(t, "the room to be used up", func() bool { return r.srv.bodyBytes.Load() > mostBodies })
+	testrun.Await(t, "the room to be used up", func() bool { return r.srv.bodyBytes.Load() == large*(httpjson.MaxBody-1-freeBody) })
 	r.post(contractBody).wants(200)
-	big := body("EVT-B", "ORD-B", "1", oneLine) + strings.Repeat(" ", 64<<10)
+	big := body("EVT-B", "ORD-B", "1", oneLine) + strings.Repeat(" ", 512<<10)
 	if m := r.post(big).problem(503, "not-now"); m["reason"] != "busy" {
 		t.Errorf("reason %v", m["reason"])
 	}

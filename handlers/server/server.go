@@ -199,7 +199,7 @@ func New(opt Options) *Server {
 func (s *Server) newEcho(meant echo.MiddlewareFunc) *echo.Echo {
 	e := echo.New()
 	e.HTTPErrorHandler = s.echoError
-	e.Pre(s.observe, s.guard, s.allowOrigins, s.limit, meant, s.guardStandIn, s.onlyRestore, s.boundBodies)
+	e.Pre(linger, s.observe, s.guard, s.allowOrigins, s.limit, meant, s.guardStandIn, s.onlyRestore, s.boundBodies)
 	return e
 }
 

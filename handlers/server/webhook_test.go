@@ -5,12 +5,10 @@ import (
 	"context"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
 	"comanda/handlers/server/httpjson"
-	"comanda/handlers/server/problem"
 )
 
 func TestAcceptedThenDuplicate(t *testing.T) {
@@ -127,7 +125,7 @@ func TestContentTypes(t *testing.T) {
 func TestLargeBodyIsReadAndDropped(t *testing.T) {
 	r := newRig(t)
 	r.post(strings.Repeat(" ", httpjson.MaxBody-len(contractBody)) + contractBody).wants(200)
-	for _, size := range []int{httpjson.MaxBody + 1, httpjson.DropBody - 1, httpjson.DropBody, httpjson.DropBody + 1} {
+	for _, size := range []int{httpjson.MaxBody + 1, 8 << 20} {
 		conn, err := net.Dial("tcp", r.http.Listener.Addr().String())
 		if err != nil {
 			t.Fatal(err)
@@ -151,23 +149,6 @@ func TestLargeBodyIsReadAndDropped(t *testing.T) {
 			t.Errorf("%d bytes: %q, %v", size, answer, err)
 		}
 		_ = conn.Close()
-	}
-}
-
-// endless is a body without an end that counts the bytes read.
-type endless struct{ read int }
-
-func (e *endless) Read(p []byte) (int, error) { e.read += len(p); return len(p), nil }
-func (e *endless) Close() error               { return nil }
-
-func TestNoMoreThanFourMiBAreRead(t *testing.T) {
-	b := &endless{}
-	r := httptest.NewRequest("POST", "/webhooks/orders", nil)
-	r.Header.Set("Content-Type", "application/json")
-	r.Body = b
-	kept, err := httpjson.Read(r)
-	if p := problem.Of(err); p.Name != "too-large" || b.read != httpjson.DropBody || len(kept) != httpjson.MaxBody+1 {
-		t.Errorf("%v; %d bytes read, %d kept", p, b.read, len(kept))
 	}
 }
 

@@ -2,7 +2,6 @@
 package ticketform
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
@@ -40,9 +39,13 @@ func Check(t outbox.NewTicket, e Effect) error {
 	if fault := order.CheckID("aggregate_id", t.AggregateID); fault != "" {
 		return errors.New(fault)
 	}
+	if err := strictjson.CheckSyntax(t.Payload); err != nil {
+		if e.Verbatim {
+			return fmt.Errorf(`a payload in a string is read as the text of JSON, and this one %w; to send a string, write "\"hello\""`, err)
+		}
+		return fmt.Errorf("payload must be one JSON object, and it %w", err)
+	}
 	switch {
-	case e.Verbatim && !json.Valid([]byte(t.Payload)):
-		return errors.New(`a payload in a string is read as the text of JSON, and this is none: to send a string, write "\"hello\""`)
 	case e.Verbatim, isObject(t.Payload):
 	case outbox.IsOwnEffect(t.EffectType):
 		return errors.New("payload must be one JSON object in which no key stands twice, unless the effect's table has verbatim = true")

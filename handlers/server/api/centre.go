@@ -50,6 +50,9 @@ func readReport(req *http.Request) (r centre.BoxReport, err error) {
 	if err != nil {
 		return r, err
 	}
+	if !json.Valid(body) {
+		return r, httpjson.BadJSON(body)
+	}
 	if json.Unmarshal(body, &r) != nil {
 		return r, problem.BadRequest("the body must be a box's report, as /openapi.json describes it")
 	}

@@ -88,7 +88,7 @@ func readObject(body []byte, names ...string) (map[string]any, error) {
 		return nil, &problem.Problem{Status: http.StatusBadRequest, Name: "duplicate-key",
 			Detail: "a key stands twice, or in another case than " + strings.Join(names, ", ")}
 	case err != nil:
-		return nil, &problem.Problem{Status: http.StatusBadRequest, Name: "bad-json", Detail: "the body must be one JSON object in valid UTF-8"}
+		return nil, httpjson.BadJSON(body)
 	}
 	return fields, nil
 }

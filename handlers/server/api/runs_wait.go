@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/access"
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/server/problem"
 	"comanda/store"
@@ -70,36 +71,53 @@ func (s *Service) startRun(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	start, err := s.readTicket(c)
+	key, isNew, err := s.addStart(c, q.step)
 	if err != nil {
 		return err
 	}
-	if !limitsOf(c).AllowsTicket(start.EffectType) { // before the check, which would tell of the workflow
-		return asRefusal(c, runview.ErrOverLimits)
+	_ = c.Request().Body.Close() // it was read whole, and its room is free for others during the wait
+
+	completed, err := s.awaitRun(c, runs.AwaitedStep{Key: key, Step: q.step}, q.wait)
+	if refusal, isRefused := errors.AsType[*access.Refusal](err); isRefused {
+		return &problem.Problem{Status: refusal.Status, Name: refusal.Name,
+			Detail: "the start was accepted, and the caller's access ended during the wait: " + refusal.Detail}
 	}
-	if strings.ContainsRune(start.EffectType+start.Key, 0) { // PostgreSQL can't look for it
-		return problem.BadRequest("effect_type and idempotency_key must not contain the character NUL")
-	}
-	if q.step != "" || !store.RunnerOf(s.DB).Starts(start.EffectType) {
-		err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return runview.CheckStart(tx, start, q.step) })
-		if err != nil {
-			return nameProblem(err)
-		}
-	}
-	_, isNew, err := s.addTicket(c, start, false)
-	if err != nil {
+	// The run is on disk, and a 503 would say otherwise. So with too many waiters, the caller gets the run as it stands.
+	if err != nil && !errors.Is(err, errTooManyWaiters) {
 		return err
 	}
-	// The run is on disk, and a refusal would say otherwise. So with too many waiters, the caller gets the run as it stands.
-	completed, _ := s.awaitRun(c, runs.AwaitedStep{Key: start.Key, Step: q.step}, q.wait)
 	if completed != nil && isNew { // a login may read the runs that it may start
 		return s.writeFound(c, runview.Completed(*completed), q)
 	}
-	return s.writeRunByKey(c, start.Key, runQuery{withResults: q.withResults})
+	return s.writeRunByKey(c, key, runQuery{withResults: q.withResults})
 }
 
+// addStart reads and adds a start ticket. It returns only the key, so that a waiting caller holds no payload.
+func (s *Service) addStart(c echo.Context, step string) (key string, isNew bool, err error) {
+	start, err := s.readTicket(c)
+	if err != nil {
+		return "", false, err
+	}
+	if !limitsOf(c).AllowsTicket(start.EffectType) { // before the check, which would tell of the workflow
+		return "", false, asRefusal(c, runview.ErrOverLimits)
+	}
+	if strings.ContainsRune(start.EffectType+start.Key, 0) { // PostgreSQL can't look for it
+		return "", false, problem.BadRequest("effect_type and idempotency_key must not contain the character NUL")
+	}
+	if step != "" || !store.RunnerOf(s.DB).Starts(start.EffectType) {
+		err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return runview.CheckStart(tx, start, step) })
+		if err != nil {
+			return "", false, nameProblem(err)
+		}
+	}
+	_, isNew, err = s.addTicket(c, start, false)
+	return start.Key, isNew, err
+}
+
+var errTooManyWaiters = problem.NotNow("busy", 1, "too many callers wait for runs", nil)
+
 // awaitRun holds a request until its run has ended or needs an operator, or until its step has ended, if it names one. completed is
-// as of store.RunWaiters.Await.
+// as of store.RunWaiters.Await. A caller whose token or session ends meanwhile gets an *access.Refusal.
 func (s *Service) awaitRun(c echo.Context, awaited runs.AwaitedStep, wait time.Duration) (completed *runs.RunStory, err error) {
 	if wait == 0 {
 		return nil, nil
@@ -109,11 +127,17 @@ func (s *Service) awaitRun(c echo.Context, awaited runs.AwaitedStep, wait time.D
 	_ = conn.SetReadDeadline(respondBy) // a server without deadlines has none to move
 	_ = conn.SetWriteDeadline(respondBy)
 
-	ctx, cancel := context.WithTimeout(c.Request().Context(), wait)
-	defer cancel()
-	completed, err = s.Waiters.Await(ctx, s.DB, awaited)
+	var waitErr error
+	err = access.WhileWelcome(c, func(ctx context.Context) {
+		ctx, cancel := context.WithTimeout(ctx, wait)
+		defer cancel()
+		completed, waitErr = s.Waiters.Await(ctx, s.DB, awaited)
+	})
 	if err != nil {
-		return nil, problem.NotNow("busy", 1, err.Error(), nil)
+		return nil, err
+	}
+	if waitErr != nil {
+		return nil, errTooManyWaiters
 	}
 	return completed, nil
 }

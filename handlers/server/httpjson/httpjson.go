@@ -16,12 +16,8 @@ import (
 	"comanda/schema/charset"
 )
 
-// A body is read up to MaxBody. A larger one is discarded up to DropBody, so that a sender that writes before it reads
-// sees the 413.
-const (
-	MaxBody  = 1 << 20
-	DropBody = 4 << 20
-)
+// MaxBody is the size of the largest body.
+const MaxBody = 1 << 20
 
 // Write answers with v.
 func Write(c echo.Context, status int, v any) error {
@@ -53,16 +49,19 @@ func Read(r *http.Request) ([]byte, error) {
 	return text, nil
 }
 
+// BadJSON is the refusal of a body that is not one JSON object. It names the position of a syntax error.
+func BadJSON(body []byte) error {
+	detail := "the body must be one JSON object in valid UTF-8"
+	if err := strictjson.CheckSyntax(string(body)); err != nil {
+		detail += "; it " + err.Error()
+	}
+	return &problem.Problem{Status: http.StatusBadRequest, Name: "bad-json", Detail: detail}
+}
+
 // ReadBody reads up to MaxBody of a request's body, and says whether that is not all of it.
 func ReadBody(r *http.Request) (body []byte, tooLarge bool, err error) {
 	body, err = io.ReadAll(io.LimitReader(r.Body, MaxBody+1))
 	tooLarge = len(body) > MaxBody
-	if err == nil && tooLarge {
-		_, err = io.CopyN(io.Discard, r.Body, DropBody-int64(len(body)))
-		if errors.Is(err, io.EOF) {
-			err = nil
-		}
-	}
 	var refused *problem.Problem
 	switch {
 	case errors.As(err, &refused): // by the server's bound on all bodies

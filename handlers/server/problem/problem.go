@@ -264,5 +264,7 @@ func Write(c echo.Context, p *Problem, requestID string) error {
 	if err != nil {
 		return err
 	}
-	return c.Blob(p.Status, "application/problem+json", append(b, '\n'))
+	b = append(b, '\n')
+	c.Response().Header().Set(echo.HeaderContentLength, strconv.Itoa(len(b))) // so it is whole while the server still reads the body
+	return c.Blob(p.Status, "application/problem+json", b)
 }

@@ -70,3 +70,19 @@ func Object(body []byte, names ...string) (map[string]any, error) {
 	}
 	return fields, nil
 }
+
+// CheckSyntax refuses a text that is not one JSON value. Its error lacks a subject, as in "is not JSON in line 2, column 7: …".
+func CheckSyntax(text string) error {
+	if !utf8.ValidString(text) {
+		return errors.New("is not text in UTF-8")
+	}
+	err := json.Unmarshal([]byte(text), new(json.RawMessage))
+	syntax, isSyntax := errors.AsType[*json.SyntaxError](err)
+	if !isSyntax {
+		return err
+	}
+	before := text[:max(0, syntax.Offset-1)]
+	line := 1 + strings.Count(before, "\n")
+	column := 1 + utf8.RuneCountInString(before[strings.LastIndex(before, "\n")+1:])
+	return fmt.Errorf("is not JSON in line %d, column %d: %w", line, column, err)
+}

@@ -19,7 +19,6 @@ import (
 const (
 	pollAfter    = 500 * time.Millisecond // a commit, while a stream is open
 	aliveEvery   = 15 * time.Second       // a comment, so that a listener that is gone is noticed
-	stillEvery   = 2 * time.Second        // whether the listener's session or token has ended
 	writeWithin  = 10 * time.Second
 	MostStreams  = 64
 	reconnectMS  = 2000
@@ -178,7 +177,7 @@ func (c *Site) events(v *Visit) error {
 	case <-v.Request().Context().Done():
 		return nil
 	}
-	alive, still := time.NewTicker(aliveEvery), time.NewTicker(stillEvery)
+	alive, still := time.NewTicker(aliveEvery), time.NewTicker(access.RecheckEvery)
 	defer alive.Stop()
 	defer still.Stop()
 	text := fmt.Sprintf("retry: %d\n: hello\n\n", reconnectMS)
