@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/url"
 	"testing"
+	"time"
 
 	"github.com/chromedp/chromedp"
 
@@ -26,7 +27,8 @@ func sourceShop(t *testing.T) (p *prove.Proof, base string) {
 	payment := "pay_1"
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		live := tx.Now()
-		if err := shop.In(tx).PutSource(shop.Source{Name: "shop", LiveAt: &live, SeenAt: live, PullError: "401 of the shop " + badID}); err != nil {
+		seen := live + time.Hour.Milliseconds() // after this server's start, as if another server had the source
+		if err := shop.In(tx).PutSource(shop.Source{Name: "shop", LiveAt: &live, SeenAt: seen, PullError: "401 of the shop " + badID}); err != nil {
 			return err
 		}
 		for i, cause := range []string{"", "same payment", "same payment", "trial"} {

@@ -244,6 +244,9 @@ func (a *Appliance) consoleOptions() console.Options {
 	}
 	opt.Troubles = func() health.List { return a.server.handlers.Problems() } // the handlers are built after the console
 	opt.ListFailure = func(source string) error { return a.server.handlers.Inbox().ListFailure(source) }
+	for _, s := range c.Sources {
+		opt.ShopSources = append(opt.ShopSources, s.Name)
+	}
 	for _, s := range c.TicketSources {
 		opt.TicketSources = append(opt.TicketSources, s.Name)
 	}

@@ -59,6 +59,7 @@ func New(opt Options) *Console {
 		Uses:        opt.Uses,
 		IsDemo:      opt.Sample != nil,
 
+		ShopSources:   opt.ShopSources,
 		TicketSources: opt.TicketSources,
 	})
 	c := &Console{site: site}

@@ -52,8 +52,8 @@ type Options struct {
 	Offsite *offsite.Uploader
 	// Missing names the real targets for which the settings have no address. It may be nil.
 	Missing func(*outbox.Tx) ([]string, error)
-	// TicketSources are the names of the sources with tickets.
-	TicketSources []string
+	// ShopSources and TicketSources name the sources of the settings: those with orders, and those with tickets.
+	ShopSources, TicketSources []string
 	// ListFailure returns why the server's last read of a source's list failed, or nil. It may be nil.
 	ListFailure func(source string) error
 	// PrinterNetwork is the way to receipt printers on the network. The zero value reaches none.

@@ -94,10 +94,29 @@ func TestSources(t *testing.T) {
 	s.get("/relay").wants(200, "message retried")
 	s.do("POST", "/deliveries/retry", url.Values{}).wants(400)
 	s.update(func(tx *outbox.Tx) error {
-		return shop.In(tx).PutSource(shop.Source{Name: "tienda", PullError: "401 of the shop"})
+		return shop.In(tx).PutSource(shop.Source{Name: "tienda", SeenAt: tx.Now(), PullError: "401 of the shop"})
 	})
 	s.lang = "es"
-	s.get("/sources").wants(200, "A prueba: sus pedidos", "Ningún servidor atiende este origen", "401 of the shop")
+	s.get("/sources").wants(200, "A prueba: sus pedidos", "401 of the shop")
+}
+
+func TestRemovedSourceShowsOnlyWhatItHasLeft(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, func(o *Options) { o.ShopSources = []string{"kept"} })
+	s.update(func(tx *outbox.Tx) error {
+		for _, name := range []string{"kept", "shop"} {
+			beforeTheStart := tx.Now() - time.Hour.Milliseconds()
+			failing := shop.Source{Name: name, SeenAt: beforeTheStart, ByList: true, PullFailures: 3, PullError: "401 of " + name}
+			if err := shop.In(tx).PutSource(failing); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	s.get("/").wants(200, "Orders from kept are not arriving").never("Orders from shop")
+	s.get("/sources").wants(200, "401 of kept").lacks(`id="s-shop"`)
+	s.deliver(`{}`, shop.DeliveryWaiting, "", "")
+	s.get("/sources").wants(200, `id="s-shop"`, "was removed from the settings", "1 message waits").never("401 of shop")
 }
 
 // Orders from before comanda decided anything are listed, and are no alarm.
@@ -270,7 +289,7 @@ func TestStoredEnglishOfASourceIsFolded(t *testing.T) {
 	s.deliver(`x=1`, shop.DeliveryAside, stored, "")
 	s.deliver(`x=2`, shop.DeliverySkipped, stored, "")
 	s.update(func(tx *outbox.Tx) error {
-		return errors.Join(shop.In(tx).PutSource(shop.Source{Name: "web", PullError: stored, ListDenied: stored}),
+		return errors.Join(shop.In(tx).PutSource(shop.Source{Name: "web", SeenAt: tx.Now(), PullError: stored, ListDenied: stored}),
 			shop.In(tx).PutSale(shop.Sale{OrderID: "old", Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleClosed, Notice: stored}))
 	})
 	s.lang = "es"

@@ -200,7 +200,7 @@ func (s *CounterSheet) isSimplyConnected(t acts.Target) bool {
 func (s *CounterSheet) needsGateway() bool {
 	p := s.Orders
 	hasRefunds := p.Owed != "" || p.Failed != "" || slices.Contains(slices.Collect(maps.Values(p.Simulated)), true)
-	return hasRefunds || len(s.served()) > 0
+	return hasRefunds || len(s.Sources) > 0
 }
 
 // showsUnconnected reports whether a target's chip says that it is not connected.
@@ -210,15 +210,20 @@ func (s *CounterSheet) showsUnconnected() bool {
 	return slices.ContainsFunc(s.Standing, isUnconnected) || slices.ContainsFunc(s.Targets, isOnCard)
 }
 
-// served lists the sources that some server works for.
-func (s *CounterSheet) served() []shop.Source {
-	return slices.DeleteFunc(slices.Clone(s.Sources), func(one shop.Source) bool { return !one.Served(s.Now) })
+// dropRemovedSources also drops their troubles, which no read would ever end.
+func (s *CounterSheet) dropRemovedSources(c *Pages) {
+	isRemoved := map[string]bool{}
+	for _, one := range s.Sources {
+		isRemoved[one.Name] = c.IsRemoved(one, s.Now)
+	}
+	s.Sources = slices.DeleteFunc(s.Sources, func(one shop.Source) bool { return isRemoved[one.Name] })
+	s.Unread = slices.DeleteFunc(s.Unread, func(t shop.ReadProblem) bool { return isRemoved[t.Name] })
 }
 
 // troubles gathers the server's troubles and those that the sheet has read.
 func (s *CounterSheet) troubles(ofServer health.List) health.List {
 	var ofSources, unread health.List
-	for _, one := range s.served() {
+	for _, one := range s.Sources {
 		ofSources = append(ofSources, one.Problems()...)
 	}
 	for _, t := range s.Unread {
@@ -247,6 +252,7 @@ func (s *CounterSheet) read(tx *outbox.Tx, c *Pages) (err error) {
 		return t.Real() && t.Name != outbox.Centre && !outbox.IsOwnEffect(t.Name)
 	})
 	s.First = len(newest)+len(s.Sources)+len(s.Boxes) == 0 && !usesTill
+	s.dropRemovedSources(c)
 	for _, t := range s.Waiting {
 		s.Oldest = max(s.Oldest, t.Waited(s.Now))
 	}

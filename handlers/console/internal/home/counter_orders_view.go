@@ -102,12 +102,11 @@ func newOrdersTodayView(l *page.Language, s *CounterSheet) *ordersTodayView {
 }
 
 func newConnectionsView(l *page.Language, s *CounterSheet) *connectionsView {
-	served := s.served()
-	if len(served) == 0 && len(s.Standing) == 0 {
+	if len(s.Sources) == 0 && len(s.Standing) == 0 {
 		return nil
 	}
 	view := &connectionsView{}
-	for _, source := range served {
+	for _, source := range s.Sources {
 		view.Sources = append(view.Sources, newSourceRow(l, source, s.SourceVendors[source.Name], s.refusedAt[source.Name] != 0))
 	}
 	for _, t := range s.Standing {

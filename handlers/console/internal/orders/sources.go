@@ -27,15 +27,15 @@ type sourceSheet struct {
 	Aside       []shop.Delivery
 	AsideN      int64
 	Waiting     int64
-	RefusedAt   int64  // 0 unless its latest webhook was refused
-	Silent      bool   // no running server has this source
+	RefusedAt   int64 // 0 unless its latest webhook was refused
+	IsRemoved   bool
 	Advice      string // the id of the text that says why its list can't be read, or ""
 }
 
 func (c *Pages) sources(v *page.Visit) error {
 	var all []sourceSheet
 	err := v.View(func(tx *outbox.Tx) error {
-		known, err := acts.AllSources(tx, c.TicketSources, c.TicketSources)
+		known, err := acts.AllSources(tx, nil, c.TicketSources)
 		if err != nil {
 			return err
 		}
@@ -48,6 +48,7 @@ func (c *Pages) sources(v *page.Visit) error {
 		for i := 0; i < len(known) && err == nil; i++ {
 			all[i], err = readSource(tx, known[i], counts)
 			all[i].RefusedAt = refusedAt[known[i].Name]
+			all[i].IsRemoved = c.IsRemoved(known[i].Source, tx.Now())
 		}
 		return err
 	})
@@ -80,7 +81,6 @@ func (c *Pages) listAdvice(source string) string {
 
 func readSource(tx *outbox.Tx, known acts.Source, counts []shop.DeliveryCount) (s sourceSheet, err error) {
 	s.Source, s.AddsTickets = known.Source, known.AddsTickets
-	s.Silent = !known.InSettings && !known.Served(tx.Now())
 	last := int64(0)
 	for _, n := range counts {
 		if n.Source != known.Name {
@@ -171,7 +171,7 @@ func (c *Pages) retryDeliveries(v *page.Visit) error {
 				return err
 			}
 		}
-		act.Sources, err = served(tx)
+		act.Sources, err = c.served(tx)
 		act.Sources = append(act.Sources, c.TicketSources...)
 		return err
 	})
@@ -207,10 +207,10 @@ func asideOf(tx *outbox.Tx, source string) (ids []int64, err error) {
 }
 
 // served returns the sources that a running server has.
-func served(tx *outbox.Tx) (names []string, err error) {
+func (c *Pages) served(tx *outbox.Tx) (names []string, err error) {
 	known, err := shop.In(tx).Sources()
 	for _, s := range known {
-		if s.Served(tx.Now()) {
+		if !c.IsRemoved(s, tx.Now()) {
 			names = append(names, s.Name)
 		}
 	}

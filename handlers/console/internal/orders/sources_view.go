@@ -11,6 +11,7 @@ import (
 // sourcesView is the page of the connected shops.
 type sourcesView struct {
 	Sources  []sourceCard
+	HasAny   bool // also a removed one, whose messages can still be listed
 	HasShops bool
 }
 
@@ -18,7 +19,7 @@ type sourceCard struct {
 	Name            string
 	IsTrial         bool
 	TicketFacts     *ticketSourceFacts // in place of Facts, for a source with tickets
-	Unserved        *unservedNote      // nil while a running server has this source
+	Removed         *removedNote       // nil while the settings have this source
 	IsWebhookSilent bool
 	IsRefusing      bool     // its latest webhook was refused
 	Gap             *gapForm // nil unless its list has lost days
@@ -30,8 +31,7 @@ type sourceCard struct {
 	Aside           *asideView // nil without set-aside deliveries
 }
 
-type unservedNote struct {
-	SeenAt  int64
+type removedNote struct {
 	Waiting int64 // deliveries
 }
 
@@ -53,7 +53,7 @@ type sourceFacts struct {
 }
 
 type ticketSourceFacts struct {
-	Path string       // "" once the source has left the settings
+	Path string
 	Last *deliveryRow // nil before the first
 }
 
@@ -80,14 +80,33 @@ type asideRow struct {
 }
 
 func newSourcesView(l *page.Language, all []sourceSheet) *sourcesView {
-	view := &sourcesView{}
+	view := &sourcesView{HasAny: len(all) > 0}
 	for _, s := range all {
-		card := newSourceCard(l, s)
-		card.IsRefusing = s.RefusedAt != 0
-		view.Sources = append(view.Sources, card)
 		view.HasShops = view.HasShops || !s.AddsTickets
+		needsPerson := s.Waiting > 0 || s.AsideN > 0 || s.HasGap()
+		switch {
+		case !s.IsRemoved:
+			card := newSourceCard(l, s)
+			card.IsRefusing = s.RefusedAt != 0
+			view.Sources = append(view.Sources, card)
+		case needsPerson:
+			view.Sources = append(view.Sources, newRemovedSourceCard(l, s))
+		}
 	}
 	return view
+}
+
+// newRemovedSourceCard has only what the source has left for a person.
+func newRemovedSourceCard(l *page.Language, s sourceSheet) sourceCard {
+	return sourceCard{Name: s.Name, Removed: &removedNote{Waiting: s.Waiting}, Gap: newGapForm(l, s), Counts: deliveryCounts(l, s),
+		Aside: newAsideView(l, s)}
+}
+
+func newGapForm(l *page.Language, s sourceSheet) *gapForm {
+	if !s.HasGap() {
+		return nil
+	}
+	return &gapForm{Text: gapText(l, s.Name, s.GapFrom, s.GapTo), Source: s.Name, To: s.GapTo}
 }
 
 func newSourceCard(l *page.Language, s sourceSheet) sourceCard {
@@ -98,17 +117,12 @@ func newSourceCard(l *page.Language, s sourceSheet) sourceCard {
 		Name:            s.Name,
 		IsTrial:         s.LiveAt == nil,
 		IsWebhookSilent: s.WebhookSilent(),
+		Gap:             newGapForm(l, s),
 		Facts:           new(newSourceFacts(l, s)),
 		Counts:          deliveryCounts(l, s),
 		PullError:       s.PullError,
 		ListDenied:      s.ListDenied,
 		Aside:           newAsideView(l, s),
-	}
-	if s.Silent {
-		card.Unserved = &unservedNote{SeenAt: s.SeenAt, Waiting: s.Waiting}
-	}
-	if s.HasGap() {
-		card.Gap = &gapForm{Text: gapText(l, s.Name, s.GapFrom, s.GapTo), Source: s.Name, To: s.GapTo}
 	}
 	if s.Advice != "" {
 		card.PullAdvice = l.Say(s.Advice)
@@ -117,11 +131,7 @@ func newSourceCard(l *page.Language, s sourceSheet) sourceCard {
 }
 
 func newTicketSourceCard(l *page.Language, s sourceSheet) sourceCard {
-	facts := &ticketSourceFacts{}
-	if !s.Silent {
-		facts.Path = "/webhooks/" + s.Name
-	}
-	facts.Last = lastDelivery(l, s)
+	facts := &ticketSourceFacts{Path: "/webhooks/" + s.Name, Last: lastDelivery(l, s)}
 	return sourceCard{Name: s.Name, TicketFacts: facts, Counts: deliveryCounts(l, s), Aside: newAsideView(l, s)}
 }
 
@@ -145,7 +155,7 @@ func newSourceFacts(l *page.Language, s sourceSheet) sourceFacts {
 	if s.ByList {
 		facts.Way = l.Say("sources.way.list")
 	}
-	if !s.Silent && s.PullError == "" {
+	if s.PullError == "" {
 		facts.Latency = lateness(l, s.Source)
 	}
 	facts.Last = lastDelivery(l, s)

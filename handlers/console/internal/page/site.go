@@ -31,7 +31,7 @@ type Options struct {
 	Uses        *uses.Set
 	IsDemo      bool // the shop is the sample of `comanda demo`
 
-	TicketSources []string
+	ShopSources, TicketSources []string
 }
 
 // Site is one running console, as its topics see it. Close it before its DB.
@@ -47,6 +47,7 @@ type Site struct {
 	UploadTurn chan struct{}               // is full while an upload is being read
 	Hub        *Hub
 
+	startedAt   int64                    // Unix milliseconds
 	uses        atomic.Pointer[uses.Set] // as a page last read them
 	hasReadUses atomic.Bool
 	uploads     atomic.Int32 // requests that hold an uploaded file
@@ -57,7 +58,7 @@ type Site struct {
 
 // NewSite needs all options but Restart, Recovery and Uses.
 func NewSite(opt Options) *Site {
-	c := &Site{Options: opt}
+	c := &Site{Options: opt, startedAt: opt.DB.Now().UnixMilli()}
 	c.closed, c.close = context.WithCancel(context.Background())
 	c.uses.Store(cmp.Or(opt.Uses, new(uses.OfSettings(opt.LedgerTypes))))
 	c.UploadTurn = make(chan struct{}, 1)
