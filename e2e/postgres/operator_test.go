@@ -102,7 +102,7 @@ func TestOperatorsCommandsOnPostgres(t *testing.T) {
 	sheets := t.TempDir()
 	e2etest.WriteText(t, filepath.Join(sheets, "limits.csv"), "customer,limit,currency\nCUS-8,10.00,MXN\n")
 	for _, step := range [][2]string{
-		{"doctor", " 0 wrong"}, {"doctor --accept-loss", "takes orders"}, {"config check", name}, {"upgrade", "up to date"}, {"upgrade --check", name},
+		{"doctor", " 0 wrong"}, {"doctor --accept-loss", "takes work again"}, {"config check", name}, {"upgrade", "up to date"}, {"upgrade --check", name},
 		{"order show ORD-1", "refund"}, {"order held"}, {"receipt ORD-1", "exactly once"}, {"events show EVT-1", "ORD-1"}, {"report day"},
 		{"credit set CUS-7 50.00 MXN"}, {"credit get CUS-7", "50.00"}, {"credit import " + sheets + "/limits.csv --yes"}, {"credit list", "CUS-8"},
 		{"credit name CUS-7 Lupe"}, {"credit customers", "Lupe"}, {"credit mode"}, {"credit history CUS-7"},

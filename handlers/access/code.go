@@ -33,15 +33,15 @@ type Setup struct {
 // Why a code lets nobody in.
 var (
 	ErrWrongCode = errors.New("the code is wrong")
-	ErrCodeUsed  = errors.New("the shop has a user, so its code has ended")
-	ErrNotEmpty  = errors.New("the code works only on an empty shop, and this one holds data")
+	ErrCodeUsed  = errors.New("there is a user, so the code has ended")
+	ErrNotEmpty  = errors.New("the code works only on an empty database, and this one holds data")
 	ErrNoCode    = errors.New("this server has no code")
 )
 
 // NotSetUp names the refusal of another machine while the shop waits for its owner.
 const NotSetUp = "not-set-up"
 
-var notSetUp = &Refusal{Status: http.StatusServiceUnavailable, Name: NotSetUp, Detail: "this shop is not set up yet: open its address in a browser"}
+var notSetUp = &Refusal{Status: http.StatusServiceUnavailable, Name: NotSetUp, Detail: "comanda is not set up yet: open its address in a browser"}
 
 // invitation is the content of Setup.File: the code that a person types, and the key that the browser gets for it.
 type invitation struct{ code, key string }

@@ -137,7 +137,7 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 			return err
 		}
 		if isLocked {
-			a.log.Warn("the shop had an owner, and its file has none: set a password with `comanda passwd admin`, and check the file with `comanda repair`")
+			a.log.Warn("the database had a user with the role operate, and now has none: set a password with `comanda passwd admin`, and check the file with `comanda repair`")
 		}
 	}
 	if err := a.db.View(ctx, a.server.config.Webhooks.CloseIfSetUp); err != nil {
@@ -278,7 +278,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 		return err
 	}
 	if len(a.standIn) == 0 {
-		settings.LogShop(ctx, a.db, a.log)
+		settings.LogNameInKeys(ctx, a.db, a.log)
 		warnOfRules(a.log)
 		for _, name := range missing {
 			a.log.Warn("a real target is missing from the settings; its tickets wait until a process has it again", "target", name)

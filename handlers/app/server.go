@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"comanda/effects"
-	"comanda/handlers/access"
 	"comanda/handlers/access/keys"
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/console"
@@ -127,30 +125,6 @@ func (a *Appliance) buildBackups() {
 	if a.loss.OfDisk() {
 		s.keeper.InPlaceOf(a.loss.File)
 	}
-}
-
-// logDoors says where the server listens, and how the owner of a shop without a user comes in.
-func (a *Appliance) logDoors(ctx context.Context) {
-	s, gate := a.server, a.server.handlers.Gate()
-	code, err := gate.Code(ctx)
-	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes())
-	if err == nil {
-		a.log.Info("to set up comanda, open this box's address in a browser and type the code", "code", code)
-		return
-	}
-	if !errors.Is(err, access.ErrNoCode) && !errors.Is(err, access.ErrCodeUsed) {
-		a.log.Warn("other machines stay out until `comanda passwd` has made a user", "cause", err)
-	}
-	if len(a.standIn) > 0 {
-		return
-	}
-	link, _ := gate.FirstUserLink(ctx) // the watchdog reports a database that can't be read
-	if link == "" {
-		return
-	}
-	s.firstUserLink = strings.TrimSuffix(a.browserURL(), "/") + link
-	a.log.Info("localhost needs a login, and there is no user: open this link once, or run `comanda passwd`; "+
-		"`comanda token add NAME --role operate` makes a token for a program", "link", s.firstUserLink, "expires_in", access.FirstUserLife.String())
 }
 
 // servers are those of the configured addresses, in their order.

@@ -36,10 +36,8 @@ func (a *Appliance) run(process context.Context, more ...service) error {
 	context.AfterFunc(ctx, func() { stopBegan <- time.Now() })
 	if s := a.server; s != nil {
 		s.running = ctx
-		a.logDoors(ctx)
-	} else {
-		a.log.Info("relaying", "db", a.db.Path(), "holder", a.node.Holder.ID)
 	}
+	a.logStart(ctx)
 	for _, run := range append(a.services(), more...) {
 		g.Go(func() error { return run(ctx) })
 	}

@@ -48,7 +48,7 @@ func (a *Appliance) restoreGuards(ctx context.Context) {
 		return
 	}
 	if err := recovery.RestoreGuards(ctx, a.db, a.server.config); err != nil {
-		a.log.Error("the shop's rules could not be taken over from their copy beside the settings", "error", err)
+		a.log.Error("the database's rules could not be taken over from their copy beside the settings", "error", err)
 	}
 }
 

@@ -70,8 +70,8 @@ func TestShopFlag(t *testing.T) {
 	for _, c := range [][2]string{{"none", "none"}, {"centro", "centro"}, {"", "centro"}} {
 		var log strings.Builder
 		err := db.Update(t.Context(), settings.RemoteConfig{Shop: c[0]}.NameShop)
-		settings.LogShop(t.Context(), db, slog.New(slog.NewTextHandler(&log, nil)))
-		if err != nil || !strings.Contains(log.String(), "shop="+c[1]) {
+		settings.LogNameInKeys(t.Context(), db, slog.New(slog.NewTextHandler(&log, nil)))
+		if err != nil || !strings.Contains(log.String(), "name="+c[1]) {
 			t.Errorf("--shop %q: %v, and the log says %s", c[0], err, log.String())
 		}
 	}

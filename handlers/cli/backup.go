@@ -94,7 +94,7 @@ func (s *session) withProgress() (opt db.Options, done func()) {
 
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
-	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once your shops and applications have sent again what was lost. If refunds wait, it only lists them. New tickets, and new orders without a time, are then carried out as usual."`
+	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once all senders have sent again what was lost. If refunds wait, it only lists them. New tickets, and new orders without a time, are then carried out as usual."`
 	Yes      bool   `env:"-" help:"With --caught-up: send the refunds that wait. First settle those that you no longer owe."`
 	Moved    bool   `env:"-" help:"Without FILE: confirm that the database was only moved, as to another disk or volume, and that the original has not run since. For an older copy, give --adopt."`
 	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`

@@ -94,7 +94,7 @@ func (c *backupCmd) recoveryKey(s *session, opt db.Options) (public string, err 
 	if errors.Is(err, whole.ErrOldKeyKept) {
 		fmt.Fprintln(s.program.Stderr, s.show(err.Error()))
 	} else if err != nil {
-		fmt.Fprintln(s.program.Stderr, "the new key opens this backup, but the shop could not record it for later ones:", s.show(err.Error()))
+		fmt.Fprintln(s.program.Stderr, "the new key opens this backup, but it could not be recorded for later ones:", s.show(err.Error()))
 	}
 	return public, nil
 }
@@ -171,7 +171,7 @@ func settingsNotes(done *whole.Installed) (lines []string) {
 		whole.NoSettings: "the backup has no settings",
 		whole.Unmanaged:  beside + "this box's settings file lacks managed = true and stays as it is, so add to it what it needs of them",
 		whole.ReadOnly:   beside + "this user may not replace the box's settings file, so copy them over it yourself",
-		whole.Later:      beside + "this box has the shop's settings of today, which stay, so that no old secret works again",
+		whole.Later:      beside + "this box has today's settings, which stay, so that no old secret works again",
 		whole.NoStart:    beside + strings.Join(done.Problems, "; "),
 	}[done.Without])
 	if done.KeptSettings != "" {

@@ -41,7 +41,7 @@ func (c *codeCmd) Run(s *session) error {
 	if c.JSON {
 		return s.json(map[string]any{"code": code, "urls": urls})
 	}
-	s.printf("Open this box's address in a browser on the shop's network, and type the code.\n")
+	s.printf("Open this box's address in a browser on the same network, and type the code.\n")
 	s.printf("Abra la dirección de este equipo en un navegador de la red de la tienda, y escriba el código.\n\n")
 	if !exists("/.dockerenv") && !exists("/run/.containerenv") { // a container's own address is not the box's
 		for _, url := range urls {
@@ -71,7 +71,7 @@ func (c *codeCmd) check(s *session, code string) (err error) {
 	case err != nil:
 		return err
 	case code == "" && runtime.GOOS != "linux":
-		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; name another shop with --db", db.Redact(c.DB))
+		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; name another database with --db", db.Redact(c.DB))
 	case code == "":
 		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; on an installed box, run `sudo -u comanda comanda code --config /etc/comanda/comanda.toml`", db.Redact(c.DB))
 	}

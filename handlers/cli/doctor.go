@@ -10,6 +10,7 @@ import (
 
 	"comanda/handlers/access/certificate"
 	"comanda/handlers/settings"
+	"comanda/handlers/shop/uses"
 	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
@@ -21,7 +22,7 @@ import (
 
 type doctorCmd struct {
 	fileFlag
-	AcceptLoss bool   `env:"-" help:"Take orders again although the database has lost confirmed data. comanda then takes the same care as after a restore."`
+	AcceptLoss bool   `env:"-" help:"Take work again although the database has lost confirmed data. comanda then takes the same care as after a restore."`
 	Machine    string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
 	SQL        bool   `name:"sql" help:"Show the query of every check. A check that finds something wrong always shows its query."`
 	settings.TLSFlags
@@ -41,7 +42,9 @@ func (c *doctorCmd) Run(s *session) error {
 		return err
 	}
 	var troubles health.List // they need a person and say nothing against the database, so they count as no check
+	var used uses.Set
 	c.read(s, func(tx *outbox.Tx) error {
+		used, _ = uses.Read(tx, s.program.LedgerTypes) // if they can't be read, the settings decide
 		differences, differencesErr := checkDifferences(tx)
 		definitions, definitionsErr := checkDefinitions(tx)
 		checks = slices.Concat(checks, differences, definitions)
@@ -50,6 +53,9 @@ func (c *doctorCmd) Run(s *session) error {
 		return errors.Join(differencesErr, definitionsErr, err)
 	})
 	checks = append(checks, c.checkAPIs(s)...)
+	if !c.JSON && isOutboxOnly(used, s.file) { // programs may rely on every check and its name
+		checks = withoutShop(checks)
+	}
 	report := doctorReport{Checks: append(checks, ofWire...)}
 	var wrong []string
 	for _, check := range checks {
@@ -72,6 +78,17 @@ func (c *doctorCmd) Run(s *session) error {
 	return err
 }
 
+// withoutShop returns the checks as an outbox without a shop sees them.
+func withoutShop(checks []doctor.Check) []doctor.Check {
+	checks = slices.DeleteFunc(checks, doctor.Check.OnlyForShop)
+	for i, c := range checks {
+		if c.Code == "name_in_keys" {
+			checks[i].Name = "name in idempotency keys"
+		}
+	}
+	return checks
+}
+
 // acceptLoss also takes an older or a restored file, since a backup may be either.
 func (c *doctorCmd) acceptLoss(s *session) error {
 	return s.open(c.DB, db.Options{MustExist: db.IsURL(c.DB) || !exists(c.DB)}, func(db *store.DB) error {
@@ -81,7 +98,7 @@ func (c *doctorCmd) acceptLoss(s *session) error {
 		if c.JSON {
 			return s.json(map[string]bool{"ok": true})
 		}
-		s.printf("%s takes orders\n", s.show(db.Path()))
+		s.printf("%s takes work again\n", s.show(db.Path()))
 		return nil
 	})
 }

@@ -43,16 +43,16 @@ type grammar struct {
 	World   worldCmd   `cmd:"" help:"Run a practice gateway and warehouse, which fail on demand."`
 	SQL     sqlCmd     `cmd:"" name:"sql" help:"Run one read-only SQL query on the database."`
 
-	Backup  backupCmd  `cmd:"" help:"Make a checked copy of the database. The shop can keep running."`
+	Backup  backupCmd  `cmd:"" help:"Make a checked copy of the database. The server can keep running."`
 	Restore restoreCmd `cmd:"" help:"Replace the database with a backup, without sending anything twice."`
 	Repair  repairCmd  `cmd:"" help:"Save all that can be read from a damaged database into a new one. It only shows what is lost until you add --yes."`
 	Upgrade upgradeCmd `cmd:"" help:"Upgrade the database to this program's schema. A SQLite file is backed up first. Starting comanda does the same."`
 	Migrate migrateCmd `cmd:"" help:"Create the tables or bring them up to date, and exit. It is for a deploy pipeline: it sends nothing and needs no secret of an effect. A file is backed up first, and PostgreSQL is not."`
-	Move    moveCmd    `cmd:"" help:"Move the shop from its file to PostgreSQL, or back, and compare every table."`
+	Move    moveCmd    `cmd:"" help:"Move the database from its file to PostgreSQL, or back, and compare every table."`
 
 	Differences differencesCmd `cmd:"" help:"After a restore, deal with what the replaced file knew better than the backup."`
 
-	Service serviceCmd `cmd:"" help:"Run the shop as a Windows service, which starts at boot."`
+	Service serviceCmd `cmd:"" help:"Run comanda as a Windows service, which starts at boot."`
 
 	Config configCmd `cmd:"" help:"Check the settings in comanda.toml."`
 	Source sourceCmd `cmd:"" help:"Look after the connected shops and the messages that they send."`
@@ -72,7 +72,7 @@ type grammar struct {
 	Completion completionCmd `cmd:"" help:"Print the completion script of a shell."`
 	Man        manCmd        `cmd:"" help:"Print the man page."`
 
-	Manual  manualCmd  `cmd:"" name:"help" help:"Print a page of the manual, such as connect: how a shop is connected. Without a topic, list the usual commands and the pages."`
+	Manual  manualCmd  `cmd:"" name:"help" help:"Print a page of the manual, such as workflows. Without a topic, list the usual commands and the pages."`
 	Version versionCmd `cmd:"" help:"Print the versions of comanda, its commit, Go and SQLite."`
 }
 

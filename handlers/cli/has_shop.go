@@ -22,6 +22,12 @@ func (s *session) hasShop(database string, file *config.File) bool {
 	return used.Counter || used.WebShop || setsShopUp(file)
 }
 
+// isOutboxOnly reports whether there are own effects and no shop. A database without any use may be the lesson's, which has orders.
+func isOutboxOnly(used uses.Set, file *config.File) bool {
+	hasEffect := file != nil && len(file.Targets)+len(file.Workflows) > 0
+	return !setsShopUp(file) && (used.NoShop() || (used.Lesson() && hasEffect))
+}
+
 // setsShopUp reports whether the settings, which may be nil, have anything to do with orders.
 func setsShopUp(file *config.File) bool {
 	if file == nil {

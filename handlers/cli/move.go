@@ -11,10 +11,10 @@ import (
 )
 
 type moveCmd struct {
-	From       string `env:"-" placeholder:"DB" help:"The shop's present database: a file, or postgres://USER@HOST/DATABASE with the password in PGPASSWORD."`
+	From       string `env:"-" placeholder:"DB" help:"The present database: a file, or postgres://USER@HOST/DATABASE with the password in PGPASSWORD."`
 	To         string `env:"-" placeholder:"DB" help:"The new database: an empty one on PostgreSQL, a new file, or the same one with ?search_path=NAME."`
 	Check      bool   `env:"-" help:"Only check both databases, and count the sends whose outcome is unknown."`
-	GiveUp     bool   `env:"-" help:"Abandon an unfinished move, so that the old database takes orders again."`
+	GiveUp     bool   `env:"-" help:"Abandon an unfinished move, so that the old database takes work again."`
 	TargetLost bool   `env:"-" help:"With --give-up: confirm that the new database is gone for good. comanda then takes the same care as after a restore."`
 	Machine    string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
 	jsonFlag
@@ -67,7 +67,7 @@ func (c *moveCmd) print(s *session, r move.Report) error {
 	}
 	switch {
 	case r.Already:
-		s.printf("the shop has already moved to %s\n", s.show(r.To))
+		s.printf("the database has already moved to %s\n", s.show(r.To))
 		return nil
 	case c.Check:
 		s.printf("%s can be moved to %s; nothing was moved\n", s.show(r.From), s.show(r.To))

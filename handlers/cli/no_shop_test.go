@@ -3,6 +3,7 @@ package cli
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -30,6 +31,32 @@ func TestShortHelpShowsNoShop(t *testing.T) {
 	b := newBench()
 	b.saysNoShop(t, "serve --help", "--app-db")
 	b.saysNoShop(t, "relay --help", "--app-db")
+}
+
+// shopCommands are the shop's own. Any other command may name a shop only by a flag.
+var shopCommands = strings.Fields("demo world credit order receipt report events source preset centre articles till reconcile replay forget")
+
+func TestHelpOfTheEngineNamesNoShop(t *testing.T) {
+	k, _, err := parser(&grammar{}, nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	namesAShop := regexp.MustCompile(`(?i)[^-]\bshops?\b.*`)
+	texts := []string{shortHelp(k.Model.Node)}
+	for _, command := range k.Model.Children {
+		if slices.Contains(shopCommands, command.Name) {
+			continue
+		}
+		texts = append(texts, helpFor(command))
+		for _, leaf := range command.Leaves(true) {
+			texts = append(texts, helpFor(leaf))
+		}
+	}
+	for _, text := range texts {
+		if found := namesAShop.FindString(strings.ReplaceAll(text, "COMANDA_SHOP", "")); found != "" {
+			t.Errorf("%.40q says %q", text, found)
+		}
+	}
 }
 
 func TestConfigCheckShowsNoShopUntilOneIsSetUp(t *testing.T) {

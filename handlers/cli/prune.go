@@ -20,7 +20,7 @@ type pruneCmd struct {
 	TrustClock  bool   `env:"-" help:"Confirm that the clock has been right, so that weeks without any activity count too."`
 	DryRun      bool   `env:"-" help:"Only count what would be removed."`
 	Yes         bool   `env:"-" help:"Prune once, although the nightly pruning is off."`
-	Hurry       bool   `env:"-" help:"Do not slow down while orders come."`
+	Hurry       bool   `env:"-" help:"Do not slow down while work comes in."`
 	fileFlag
 	jsonFlag
 }
@@ -89,7 +89,7 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep prune.Retention) error {
 	err = s.told(c.JSON, answer, text+r.String(), func(row func(...string)) {
 		row(fmt.Sprintf("kept: bodies and attempts of %s, done tickets of %d, unless an effect has a keep of its own", plural(keep.BodiesDays, "day"), keep.TicketsDays))
 		if r.UncountedDays > 0 {
-			row(fmt.Sprintf("not counted: %s without orders or nightly care; if the clock did not jump, add --trust-clock", plural(int(r.UncountedDays), "day")))
+			row(fmt.Sprintf("not counted: %s without new work or nightly care; if the clock did not jump, add --trust-clock", plural(int(r.UncountedDays), "day")))
 		}
 	})
 	if err == nil && p.DryRun && !c.DryRun {

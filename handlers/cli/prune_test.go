@@ -25,7 +25,7 @@ func TestPruneForgetAndReplayCommands(t *testing.T) {
 		{"replay", 2, "name one event"},
 		{"replay --all --since soon", 2, "30d"},
 		{"replay --all --since 2999-01-01", 0, "0 of 0 orders"},
-		{"prune", 0, "pruned: orders 0"},
+		{"prune", 0, "pruned: bodies 0"},
 		{"prune --bodies-days 500", 2, "no more than"},
 		{"prune --nightly maybe", 2, "on or off"},
 		{"prune --nightly off --bodies-days 0", 0, "is off"},

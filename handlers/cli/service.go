@@ -15,12 +15,12 @@ import (
 )
 
 type serviceCmd struct {
-	Install serviceInstallCmd `cmd:"" help:"On Windows, make the shop start at boot, or upgrade the service to this program. Run it as an administrator."`
-	Remove  serviceRemoveCmd  `cmd:"" help:"On Windows, stop and remove the service. The shop's data stays."`
+	Install serviceInstallCmd `cmd:"" help:"On Windows, make comanda start at boot, or upgrade the service to this program. Run it as an administrator."`
+	Remove  serviceRemoveCmd  `cmd:"" help:"On Windows, stop and remove the service. The data stays."`
 }
 
 type serviceInstallCmd struct {
-	DB string `name:"db" placeholder:"FILE" help:"The shop's database. Without this flag it is the one that a double click opens."`
+	DB string `name:"db" placeholder:"FILE" help:"The database. Without this flag it is the one that a double click opens."`
 }
 
 type serviceRemoveCmd struct{}
@@ -86,7 +86,7 @@ func (*serviceRemoveCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	s.printf("The service is removed. The shop's data stays in %s\n", s.show(done.DB))
+	s.printf("The service is removed. The data stays in %s\n", s.show(done.DB))
 	s.printServiceNotes(done)
 	return nil
 }
@@ -111,5 +111,5 @@ func (s *session) withClickedShop(failure error) error {
 	if db == "" {
 		return failure
 	}
-	return fmt.Errorf("%w. For the shop that a double click opens, add --db %s", failure, terminal.QuoteForPowerShell(db))
+	return fmt.Errorf("%w. For the database that a double click opens, add --db %s", failure, terminal.QuoteForPowerShell(db))
 }

@@ -9,6 +9,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/settings"
+	"comanda/handlers/shop/uses"
 	"comanda/store/outbox"
 )
 
@@ -40,15 +41,25 @@ type targetLocalCmd struct {
 
 func (c *targetListCmd) Run(s *session) error {
 	var rows []acts.Target
+	var used uses.Set
 	err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
 		rows, err = acts.Targets(tx, s.targetNames())
-		return err
+		if err != nil {
+			return err
+		}
+		used, _ = uses.Read(tx, s.program.LedgerTypes) // if they can't be read, the settings decide
+		return nil
 	})
 	switch {
 	case err != nil:
 		return err
 	case c.JSON:
 		return s.json(rows)
+	case isOutboxOnly(used, s.file):
+		rows = slices.DeleteFunc(rows, func(t acts.Target) bool {
+			isBuiltIn := !outbox.IsOwnEffect(t.Name)
+			return isBuiltIn && !t.Real() && t.State == outbox.TargetUp
+		})
 	}
 	return s.table(func(line func(...string)) {
 		line("target", "mode", "state", "address", "why", "delivery")

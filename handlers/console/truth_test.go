@@ -28,7 +28,7 @@ func TestEveryCheckHasItsName(t *testing.T) {
 	if strings.Contains(source, "Check{Name:") || strings.Contains(source, "Check{{Name:") {
 		t.Error("a check has no code")
 	}
-	codes := slices.Clone(tickets.ChecksOfAShop)
+	codes := slices.Clone(doctor.ShopChecks)
 	for _, pattern := range []string{`Code: "(\w+)"`, `(?:ask|checkHolders)\(ctx, "(\w+)"`, `bookCheck\("(\w+)"`, `{"(\w+)", "[^"]+", (?:sql|SQL)`} {
 		for _, m := range matches(t, pattern, source) {
 			codes = append(codes, m[0])

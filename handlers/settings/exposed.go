@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"maps"
-	"slices"
 	"strings"
 
 	"comanda/handlers/server/endpoint"
@@ -27,9 +25,9 @@ func (c ServeConfig) Exposed() bool { return c.Insecure && !onlyHere(c.Addr) }
 
 var exposed = health.New(health.Exposed, "")
 
-// LogListening names the endpoints of the server on a file and where its targets' effects go, lab or real, and warns of
-// one through which passwords are seen.
-func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string) {
+// LogListening names the endpoints of the server, and warns of one through which passwords are seen. what are the further
+// attributes of the first endpoint's line.
+func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, what ...any) {
 	if c.Exposed() {
 		log.Warn(exposed.String()+"; `comanda passwd` sets one", "url", all[0].Base)
 	}
@@ -39,11 +37,7 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	for _, warning := range c.Warnings {
 		log.Warn(warning)
 	}
-	var modes []any
-	for _, name := range slices.Sorted(maps.Keys(targets)) {
-		modes = append(modes, slog.String(name, targets[name]))
-	}
-	log.Info("listening", "url", all[0].Base, "db", file, slog.Group("targets", modes...))
+	log.Info("listening", append([]any{"url", all[0].Base}, what...)...)
 	for _, e := range all[1:] {
 		log.Info("listening for webhooks alone", "url", e.Base)
 	}

@@ -19,7 +19,7 @@ type FileFlags struct {
 
 // ConfigFlag names the settings file. It is read before the other flags have their values.
 type ConfigFlag struct {
-	Config string `name:"config" placeholder:"FILE" help:"The settings file, such as comanda.toml. Without this flag, comanda looks beside the database: shop.toml for shop.db."`
+	Config string `name:"config" placeholder:"FILE" help:"The settings file, such as comanda.toml. Without this flag, comanda looks beside the database: app.toml for app.db."`
 }
 
 type relayFlags struct {
@@ -44,9 +44,9 @@ type ServeFlags struct {
 	Backup  BackupConfig `embed:"" prefix:"backup-" group:"Backups"`
 	sourceFlag
 	originFlags
-	NoRelay           bool   `help:"Only take orders, and leave the tickets to a separate comanda relay."`
-	NoOrders          bool   `group:"Webhooks" help:"Close /webhooks/orders, if you have no shop. Named sources keep their addresses."`
-	Zone              string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
+	NoRelay           bool   `help:"Only take requests, and leave the tickets to a separate comanda relay."`
+	NoOrders          bool   `group:"Webhooks" help:"Close /webhooks/orders. Named sources keep their addresses."`
+	Zone              string `placeholder:"ZONE" help:"The time zone of pages, reports and schedules. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the user admin. It is read at the start and whenever it changes. Without it, add users with comanda passwd."`
 	LoginFlag
 	Insecure bool `group:"Operators" help:"Accept other machines although there is no user. They can't open the console. Unless /webhooks/orders has a secret, they can send orders without a token, whose real refunds wait for you."`

@@ -61,18 +61,18 @@ func refuseMissing(missing []string) error {
 		missing[0]))
 }
 
-// LogShop writes the shop's name into the log, where it outlives a lost file.
-func LogShop(ctx context.Context, db *store.DB, log *slog.Logger) {
+// LogNameInKeys writes the name in the idempotency keys into the log, where it outlives a lost file.
+func LogNameInKeys(ctx context.Context, db *store.DB, log *slog.Logger) {
 	var name string
 	err := db.View(ctx, func(tx *outbox.Tx) (err error) {
 		name, err = tx.Shop()
 		return err
 	})
 	if err != nil {
-		log.Warn("the shop's name can't be read: run `comanda doctor`", "error", err)
+		log.Warn("the name in this database's idempotency keys can't be read: run `comanda doctor`", "error", err)
 		return
 	}
-	log.Info("name in this file's keys", "shop", cmp.Or(name, "none"))
+	log.Info("the name in this database's idempotency keys", "name", cmp.Or(name, "none"))
 }
 
 // CheckReal returns the error with which MakeReal would refuse these targets. It writes nothing.
@@ -152,8 +152,12 @@ func (c ServeConfig) firstSender() string {
 // IsLesson reports whether a new database would simulate refunds under these settings. See outbox.Tx.SimulatesRefunds.
 func (c ServeConfig) IsLesson() bool {
 	hasSource := len(c.Sources) > 0 || c.firstSender() != ""
-	hasShopTarget := slices.ContainsFunc(c.Remote.Targets, func(t TargetConfig) bool { return !outbox.IsOwnEffect(t.Name) })
-	return !hasSource && !hasShopTarget && len(c.Remote.Rules) == 0
+	return !hasSource && !c.Remote.HasShop()
+}
+
+// HasShop reports whether these settings have a shop's target or a rule.
+func (c RemoteConfig) HasShop() bool {
+	return len(c.Rules) > 0 || slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return !outbox.IsOwnEffect(t.Name) })
 }
 
 // SetRules makes the settings' rules those of the file. It follows MakeReal. After the commit, call warn to log the rules that

@@ -21,7 +21,7 @@ type remoteFlags struct {
 
 	RefundLimit []string `group:"Refund target" sep:"none" placeholder:"LIMIT" help:"Ask before refunding more than this. Examples are '5000 MXN/day' and 20/day. Can be given more than once."`
 
-	Shop          string        `placeholder:"NAME" help:"The shop's name within the idempotency keys that comanda sends. It is saved in the database, and starts as a random one. none leaves it out."`
+	Shop          string        `placeholder:"NAME" help:"This database's name within the idempotency keys that comanda sends. It is saved in the database, and starts as a random one. none leaves it out."`
 	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest wait after the first failed try. It doubles with each further one."`
 	RetryMax      time.Duration `group:"Retries" default:"6h" placeholder:"DURATION" help:"The longest wait between two tries, at most 24h."`
 	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"How many tries may end with an unknown outcome before comanda asks the target or you, 1 to 1000."`
@@ -39,6 +39,7 @@ type RetryConfig struct {
 
 // RemoteConfig is the checked form of remoteFlags.
 type RemoteConfig struct {
+	File         string         // the path of the settings that were read, or ""
 	Targets      []TargetConfig // only those with an address
 	InGo         []string       // the names of the effects in the program's queue.Config; only an appliance sets them
 	Shop         string         // as given: "" leaves the file's name as it is
@@ -64,6 +65,7 @@ var shopName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 // config checks the flags against each other and against the lease.
 func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteConfig, err error) {
 	if file != nil {
+		c.File = file.Path
 		c.Rules = file.Rules
 		c.Workflows = file.Workflows
 		c.Periodic = file.Periodic

@@ -17,7 +17,7 @@ func ResumeAfterFailovers(ctx context.Context, db *store.DB, log *slog.Logger) {
 			return wake.In(time.Second)
 		}
 		if accepted {
-			log.Warn("the failover has lost commits. The database has no shop, so comanda has accepted the loss and goes on: " +
+			log.Warn("the failover has lost commits. comanda has accepted the loss and goes on: " +
 				"have your application add its newest tickets again, then run `comanda restore --caught-up`")
 		}
 		return wake.Asleep()

@@ -66,7 +66,7 @@ func (s *Snapshot) Copy(w io.Writer) error {
 		return err
 	}
 	if sum != s.manifest.SHA256 {
-		return errors.New("the shop's disk gave other bytes when the file was read again: try again, and replace that disk")
+		return errors.New("the database's disk gave other bytes when the file was read again: try again, and replace that disk")
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func checkEmptied(path string) error {
 	if st, err := os.Stat(path); err != nil || st.Size() > 0 || !wasUsed(path) {
 		return nil
 	}
-	return Refuse("%s is empty, and a shop's file was here before. The .dump of a damaged file ends in ROLLBACK and restores nothing: "+
+	return Refuse("%s is empty, and comanda's database was here before. The .dump of a damaged file ends in ROLLBACK and restores nothing: "+
 		"put the damaged file back and run `comanda repair`. To begin anew and forget every refund, remove the empty file", path)
 }
 

@@ -122,7 +122,7 @@ func probe(ctx context.Context, path string) (h header, err error) {
 		if code(err) == sqlitelib.SQLITE_CANTOPEN {
 			return h, Refuse("%s can't be opened (%v): run comanda as the user whose file it is, or let this one read and write it and its directory; it was not touched", path, err)
 		}
-		return h, Refuse("%s is not a SQLite file that can be read (%v): if it is the shop's file, %s; otherwise give --db another path; it was not touched", path, err, WayOut)
+		return h, Refuse("%s is not a SQLite file that can be read (%v): if it is comanda's database, %s; otherwise give --db another path; it was not touched", path, err, WayOut)
 	}
 	return h, h.check(path)
 }

@@ -50,7 +50,7 @@ func OpenSnapshot(ctx context.Context, path string) (*Snapshot, error) {
 	s := &Snapshot{path: path, released: make(chan struct{}), born: time.Now()}
 	h, err := s.beginSomehow(ctx)
 	if IsDamage(err) {
-		return nil, Refuse("%s is not a SQLite file that can be read (%v): if it is the shop's file, %s; it was not touched", path, err, WayOut)
+		return nil, Refuse("%s is not a SQLite file that can be read (%v): if it is comanda's database, %s; it was not touched", path, err, WayOut)
 	}
 	if err != nil {
 		return nil, unlessInterrupted(ctx, path, fmt.Errorf("read %s: %w", path, translate(err)))

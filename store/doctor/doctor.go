@@ -38,6 +38,13 @@ type Check struct {
 	Of   string `json:"-"` // the setting, target or the like, where one code has several checks
 }
 
+// ShopChecks are the codes of the checks that every database gets, though only a shop has what they examine.
+var ShopChecks = []string{"both_ways", "balances", "event_decided", "decision_whole", "overpaid", "named_twice", "book_amounts", "refund_booked",
+	"refused_bodies", "differing_events", "credit_mode"}
+
+// OnlyForShop reports whether a report without a shop leaves the check out. One that has found something stays.
+func (c Check) OnlyForShop() bool { return c.Level == LevelOK && slices.Contains(ShopChecks, c.Code) }
+
 func (c Check) of(subject string) Check {
 	c.Of = subject
 	return c

@@ -33,11 +33,11 @@ func GiveUp(ctx context.Context, r Request, targetLost bool) (g GivenUp, err err
 		if arrived, err := m.arrived(ctx); err != nil {
 			return g, err
 		} else if arrived {
-			return g, db.Refuse("the move is finished, and %s may have taken orders: move the shop back from there instead", m.to.name)
+			return g, db.Refuse("the move is finished, and %s may have taken new work: move the database back from there instead", m.to.name)
 		}
 	}
 	if g = (GivenUp{From: m.from.name, Epoch: m.from.progress.state == left}); g.Epoch && !ours && !targetLost {
-		return g, errors.Join(db.Refuse("the shop has moved to %s, which may be taking orders: give that as --to, or add --target-lost if it is gone for good", m.from.progress.other), unreached)
+		return g, errors.Join(db.Refuse("the database has moved to %s, which may be taking new work: give that as --to, or add --target-lost if it is gone for good", m.from.progress.other), unreached)
 	}
 	if err := m.reopenSource(ctx, g.Epoch); err != nil || !ours {
 		return g, err

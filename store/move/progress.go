@@ -30,9 +30,9 @@ func (p progress) sentence() string {
 	const advice = ". Run the same `comanda move` again to finish, or add --give-up"
 	switch p.state {
 	case leaving:
-		return "the shop is moving to " + p.other + advice
+		return "the database is moving to " + p.other + advice
 	case left:
-		return "the shop has moved to " + p.other + ". Give that as --db"
+		return "the database has moved to " + p.other + ". Give that as --db"
 	case filling:
 		return "the move from " + p.other + " is not finished" + advice
 	}

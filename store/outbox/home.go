@@ -26,7 +26,7 @@ func Machine(name string) string {
 const OldBoxOff = "the old box must stay off: two boxes with copies of one file would both send its refunds"
 
 // NotAdopted says why a file from another machine has no relay.
-const NotAdopted = "this file comes from another machine, so its relay is off. To move the shop here, start once with --adopt, " +
+const NotAdopted = "this file comes from another machine, so its relay is off. To move the database here, start once with --adopt, " +
 	"or run `comanda restore --adopt` and restart; " + OldBoxOff + ". In a container, name the machine with COMANDA_MACHINE"
 
 // UnconfirmedCopy says why a copy of a stopped file has no relay.

@@ -46,8 +46,11 @@ type PruneReport struct {
 }
 
 func (r PruneReport) String() string {
-	return fmt.Sprintf("orders %d (bodies %d, attempts %d, tickets %d), left open %d; file %d KiB, now %d KiB",
-		r.Orders, r.Bodies, r.Attempts, r.Tickets, r.Open, r.BytesBefore>>10, r.BytesAfter>>10)
+	taken := fmt.Sprintf("bodies %d, attempts %d, tickets %d", r.Bodies, r.Attempts, r.Tickets)
+	if r.Orders > 0 {
+		taken = fmt.Sprintf("orders %d (%s)", r.Orders, taken)
+	}
+	return fmt.Sprintf("%s, left open %d; file %d KiB, now %d KiB", taken, r.Open, r.BytesBefore>>10, r.BytesAfter>>10)
 }
 
 // Add adds the counts of o to r.

@@ -56,7 +56,7 @@ func (p Patient) MoveTo(target, words string) {
 	if code != 0 {
 		return
 	}
-	if _, err := p.Serve(""); err == nil || !strings.Contains(err.Error(), "the shop has moved to") {
+	if _, err := p.Serve(""); err == nil || !strings.Contains(err.Error(), "the database has moved to") {
 		p.T.Fatalf("a start on the source: %v", err)
 	}
 	if out, errs, _ := e2etest.Run(p.T, []string{"COMANDA_DB=" + p.File}, p.Exe, "doctor"); out != "" || !strings.Contains(errs, "has moved to") {

@@ -54,7 +54,7 @@ func (d *Desk) BeginAnew(visitor login.NewSession) Step {
 }
 
 // ErrBack says that the lost database can be used again, as when the owner has put it back, and was not replaced.
-var ErrBack = errors.New("the shop's file can be used again, and was not replaced")
+var ErrBack = errors.New("the database can be used again, and was not replaced")
 
 // checkStillLost comes before a step that a person has chosen because of a loss.
 func (d *Desk) checkStillLost(ctx context.Context) error {

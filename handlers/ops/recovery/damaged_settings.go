@@ -22,8 +22,8 @@ import (
 
 // Why PutBack has changed nothing, beside the errors of whole.OriginalSettings.
 var (
-	ErrNotOwner      = errors.New("this is not the shop's newest recovery key")
-	ErrUnfitSettings = errors.New("the backup's settings would not start this shop")
+	ErrNotOwner      = errors.New("this is not the newest recovery key")
+	ErrUnfitSettings = errors.New("the backup's settings would not start this server")
 	ErrNotWritten    = errors.New("the settings could not be written")
 )
 
@@ -135,7 +135,7 @@ func (s *DamagedSettings) checkFit(line settings.CommandLine, text []byte) error
 		return err
 	}
 	if !cmdline.SamePath(at.File, s.db) {
-		return fmt.Errorf("they name the database %s, and the shop's is %s", at.File, s.db)
+		return fmt.Errorf("they name the database %s, and this server's is %s", at.File, s.db)
 	}
 	return nil
 }

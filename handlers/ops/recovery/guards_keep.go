@@ -140,7 +140,7 @@ func (k *guardKeeper) update(ctx context.Context) {
 	}
 	if !k.warned && Managed(k.config) { // a person's settings often lie where comanda may not write
 		k.warned = true
-		k.log.Warn("the shop's rules could not be kept beside its settings", "file", path, "error", err)
+		k.log.Warn("the database's rules could not be kept beside its settings", "file", path, "error", err)
 	}
 }
 

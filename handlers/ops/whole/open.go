@@ -24,7 +24,7 @@ import (
 
 // The faults of a backup that Open returns, beside ErrNoKey.
 var (
-	ErrWrongKey = errors.New("this recovery key does not open the backup: take the key that the shop had when the backup was made")
+	ErrWrongKey = errors.New("this recovery key does not open the backup: take the key that was in force when the backup was made")
 	ErrCutShort = errors.New("the backup is cut short or damaged: copy it again, or take an earlier one")
 	ErrNewer    = errors.New("the backup was made by a newer comanda: upgrade this one first")
 	ErrNoBackup = errors.New("this is no whole backup of comanda: take a file whose name ends in " + Suffix)

@@ -7,14 +7,10 @@ import (
 	"comanda/store/doctor"
 )
 
-// ChecksOfAShop are the codes of the checks that every database gets, though only a shop has what they examine.
-var ChecksOfAShop = []string{"both_ways", "balances", "event_decided", "decision_whole", "overpaid", "named_twice", "book_amounts", "refund_booked",
-	"refused_bodies", "differing_events", "credit_mode"}
-
 // WithoutShop returns the answers as an outbox without a shop sees them. A check that has found something stays.
 func (a Answers) WithoutShop() *Answers {
-	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked doctor.Asked) bool { return isQuietAmong(ChecksOfAShop, asked.Check) })
-	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), func(c doctor.Check) bool { return isQuietAmong(ChecksOfAShop, c) })
+	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked doctor.Asked) bool { return asked.OnlyForShop() })
+	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), doctor.Check.OnlyForShop)
 	for i, c := range a.Doctor {
 		if c.Code == "disk_space" && c.Level == doctor.LevelWarning { // its detail is a trouble, which the first page retells
 			a.Doctor[i].Detail = ""
@@ -31,9 +27,4 @@ func AdviceWithoutShop(l *page.Language, hold string) map[string]string {
 		advice["machine"] = l.Say("hold.is." + hold)
 	}
 	return advice
-}
-
-// isQuietAmong reports whether a check has one of the codes, and has found nothing.
-func isQuietAmong(codes []string, c doctor.Check) bool {
-	return c.Level == doctor.LevelOK && slices.Contains(codes, c.Code)
 }
