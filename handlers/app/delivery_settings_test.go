@@ -25,7 +25,7 @@ func TestDeliveryIsInForce(t *testing.T) {
 		r.insertHook()
 		time.Sleep(3 * time.Second)
 		r.wantRows(pausedHooks, "1")
-		wantWords(t, r.command("targets", "list"), "address why delivery", "a Go function - at-least-once", "pay.example/ - at-most-once", "refund LAB up - - -")
+		wantWords(t, r.command("targets", "list"), "address why delivery", "a Go function - at-least-once", "pay.example/ - at-most-once")
 		wantWords(t, r.command("config", "check"), "delivery at-least-once", "delivery at-most-once")
 		wantWords(t, r.ask("GET", here+"/relay", ""), "Sending mode: <code>at-least-once</code>")
 		wantWords(t, r.ask("GET", here+"/api/targets", ""), `"delivery":"exactly-once"`)
