@@ -22,7 +22,7 @@ func TestNoMailOfARefundWithoutGateway(t *testing.T) {
 	e2etest.Await(t, s.File, sqlAwaitsGateway, "2")
 	s.wantMails()
 	s.types("comanda targets list", "refund NOT CONNECTED")
-	s.types("comanda config check", "no gateway: each refund waits for a person")
+	s.types("comanda config check", "no gateway: each refund needs attention")
 	s.types("! comanda tickets retry 2 --confirm 'send again'", "no gateway is connected")
 	s.types("curl -sS $URL/attention", "No gateway was connected", "or connect a gateway under Settings")
 	s.types("curl -sS $URL/attention -H 'Accept-Language: es'", "No había pasarela conectada", "o conecte una pasarela en Ajustes")

@@ -262,9 +262,9 @@ func (a *answer) explain() (none outbox.Cause, sentence error) {
 	}
 	switch {
 	case a.location != "" && cause == "":
-		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.conceal(a.location), s)
+		return a.moved(), translate.Errorf("the service moved to %s (%s)", a.conceal(a.location), s)
 	case a.location != "":
-		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.conceal(a.location), s, cause)
+		return a.moved(), translate.Errorf("the service moved to %s (%s): %s", a.conceal(a.location), s, cause)
 	case cause != "":
 		return outbox.NewCause(outbox.CauseAnswered, "kind", "explained", "answer", s, "hint", a.cause), translate.Errorf("%s: %s", s, cause)
 	case m != "":

@@ -21,8 +21,8 @@ func after(sentence outbox.Reason, remarks ...outbox.Reason) outbox.Reason {
 
 var (
 	remarkReplayed  = outbox.NewReason(" (replayed)", outbox.CauseAnswered, "kind", "replayed")
-	remarkKeyReused = outbox.NewReason("the target knows this key with another request: look there whose it is. It answered ", outbox.CauseAnswered, "kind", "key_reused")
-	remarkAcceptAny = outbox.NewReason(`: if the target itself answers so, give it accept = "any"`, outbox.CauseAnswered, "kind", "accept_any")
+	remarkKeyReused = outbox.NewReason("the service knows this key with another request: look there whose it is. It answered ", outbox.CauseAnswered, "kind", "key_reused")
+	remarkAcceptAny = outbox.NewReason(`: if the service itself answers so, give it accept = "any"`, outbox.CauseAnswered, "kind", "accept_any")
 	remarkNoCentre  = outbox.NewReason(": this is no answer of a centre, so check its url", outbox.CauseAnswered, "kind", "no_centre")
 	remarkOfList    = outbox.NewReason("it was answered ", outbox.CauseAnswered, "kind", "of_list")
 	remarkAskFailed = outbox.NewReason("nothing was sent, since ask failed: ", outbox.CauseAnswered, "kind", "ask_failed")
@@ -58,14 +58,14 @@ func remarkBeginning(text string) outbox.Reason {
 }
 
 func remarkOtherAmount(amount string) outbox.Reason {
-	sentence := ", but for the amount " + amount + ": look at the target whether that effect is this ticket's"
+	sentence := ", but for the amount " + amount + ": look at the service whether that effect is this ticket's"
 	return outbox.NewReason(sentence, outbox.CauseAnswered, "kind", "other_amount", "amount", amount)
 }
 
 func (t *Target) strangeWord(s statement) outbox.Reason {
 	advice := t.ifSuccess()
 	setting := t.setting("success-words")
-	sentence := ", an unknown word: ask the target and resolve it" + advice.Detail
+	sentence := ", an unknown word: ask the service and resolve it" + advice.Detail
 	if s.ownEffect && s.because.isUnknownWord() {
 		sentence += `; if the effect moves no money, unknown-states = "done" there accepts every unknown word`
 		return outbox.NewReason(sentence, outbox.CauseAnswered, "kind", "unknown_state", "setting", setting)
@@ -104,6 +104,6 @@ func (t *Target) remarkRefusal() outbox.Reason {
 
 func (t *Target) askOrAccept() outbox.Reason {
 	setting := t.setting("accept")
-	sentence := `: ask the target and resolve it; if it means success, give "any" to ` + setting
+	sentence := `: ask the service and resolve it; if it means success, give "any" to ` + setting
 	return outbox.NewReason(sentence, outbox.CauseAnswered, "kind", "ask_or_accept", "setting", setting)
 }

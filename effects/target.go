@@ -194,7 +194,7 @@ func beforeFirstByte(err error) bool {
 func host(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil {
-		return "the target"
+		return "the service"
 	}
 	return u.Scheme + "://" + u.Host
 }

@@ -42,6 +42,12 @@ func Migrated(db *DB) (from, to int) {
 	return from, max(from, outbox.SchemaVersion(db.DB)) // a server may have a newer schema that admits this program
 }
 
+// WasUpgraded reports whether Open has found the schema of an earlier release.
+func WasUpgraded(db *DB) bool {
+	from, to := Migrated(db)
+	return from > 0 && from < to
+}
+
 // unfinishedWork names the interrupted parts of an upgrade that follow its schema steps.
 func unfinishedWork(ctx context.Context, queryRow func(context.Context, string, ...any) *sql.Row) []string {
 	hasRow := func(query string) bool { return queryRow(ctx, query).Scan(new(int64), new(string)) == nil }

@@ -187,7 +187,7 @@ func TestErrandsOfOwner(t *testing.T) {
 	p.await("no second offer", `!document.querySelector("main .primary")`)
 	p.finished("go-back", 1)
 
-	p.tap("Reports", "Net: MXN", "Need you MXN 0.00")
+	p.tap("Reports", "Net: MXN", "Need attention MXN 0.00")
 	p.finished("close-the-day", 1)
 
 	p.tap("Reconciliation", "Mercado Pago")
@@ -252,7 +252,7 @@ func TestShortcuts(t *testing.T) {
 	p.keepPicture(t, p.screen, "demo")
 	p.tap("Reports", "Net: MXN")
 	p.press(kb.ArrowLeft, "→")
-	p.press(kb.ArrowRight, "Need you MXN 7,209.00")
+	p.press(kb.ArrowRight, "Need attention MXN 7,209.00")
 	p.tap("Orders", "40 orders")
 	for _, key := range []string{kb.ArrowDown, kb.ArrowDown, kb.ArrowDown, kb.ArrowUp} {
 		p.press(key)

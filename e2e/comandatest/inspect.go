@@ -149,7 +149,7 @@ func (b *Box) runStory(run runs.RunStory) string {
 	b.t.Helper()
 	lines := []string{fmt.Sprintf("run %d of %s, with the input %.200s", run.ID, run.Workflow, run.Input)}
 	if run.WaitsFor != "" {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf("it waits for a person: %s %s %s", run.WaitsFor, run.WaitsStep, run.WaitsDetail)))
+		lines = append(lines, strings.TrimSpace(fmt.Sprintf("it needs attention: %s %s %s", run.WaitsFor, run.WaitsStep, run.WaitsDetail)))
 	}
 	steps := slices.Clone(run.Steps)
 	slices.SortStableFunc(steps, func(a, b runs.RunStep) int { return int(a.TicketID - b.TicketID) })

@@ -82,6 +82,42 @@ func TestCheckNamesTheChecklist(t *testing.T) {
 	}
 }
 
+// An owner of 155f2836 who only replaces the program learns from its first start what the settings need.
+func TestFirstStartNamesTheSteps(t *testing.T) {
+	testrun.Slow(t, "starts the program")
+	t.Parallel()
+	r := bookReleases[slices.IndexFunc(bookReleases, func(r bookRelease) bool { return r.commit == "155f2836" })]
+	old := func() *oldShop {
+		s, _ := r.shop(t, bookFileAnswers)
+		e2etest.UnpackInPlace(t, r.path(t, bookFile), s.File)
+		s.settings = strings.Replace(s.settings, "effect = 'survey',", "effect = 'survey', when = '.steps.ship != null and .input.polite',", 1)
+		s.writeSettings(oldGateway)
+		return s
+	}
+	s := old()
+	s.noRelay = true
+	logOfStart := func() string {
+		s.open(oldGateway)
+		defer s.close()
+		s.server.Mu.Lock()
+		defer s.server.Mu.Unlock()
+		return strings.Join(s.server.Tail, "\n")
+	}
+	first, second := logOfStart(), logOfStart()
+	_, migrate, _ := e2etest.Run(t, []string{"COMANDA_MACHINE=" + oldMachine}, s.Exe, "migrate", "--db", old().File)
+
+	for what, log := range map[string]string{"the first start": first, "migrate": migrate} {
+		for _, want := range []string{"absent-member", "polite", "Add `?`", "watermark"} {
+			if !strings.Contains(log, want) {
+				t.Errorf("%s does not say %q:\n%s", what, want, log)
+			}
+		}
+	}
+	if strings.Contains(second, "of the upgrade") || strings.Contains(second, "absent-member") {
+		t.Errorf("the second start names steps:\n%s", second)
+	}
+}
+
 // The runs of 155f2836 are replayed too, although that release has checked some members.
 func TestCheckReplaysTheRunsOfTheLastRelease(t *testing.T) {
 	testrun.Slow(t, "starts the program")

@@ -47,7 +47,7 @@ func (t ticket) inReview() bool { return t.Status == "review" }
 func (t ticket) onRail() bool   { return t.Status == "pending" || t.Status == "processing" }
 
 func (t ticket) failedLookups(times int) bool {
-	return strings.HasPrefix(t.Detail, fmt.Sprintf("could not ask the target %d times", times))
+	return strings.HasPrefix(t.Detail, fmt.Sprintf("could not ask the service %d times", times))
 }
 
 // awaitsCatchUp reports whether it is in the list of a restore.

@@ -97,9 +97,9 @@ func TestChildThatIsNotUndoneKeepsItsParentWaiting(t *testing.T) {
 	sc.prints("checkout/charge", "runs", "cancel", "--key", childKey)
 	sc.Drain()
 	sc.waits("running", workflow.WaitsChild, "lines")
-	sc.prints("run 3 of line needs a person (refused)", "runs", "show", "1")
+	sc.prints("run 3 of line needs attention (refused)", "runs", "show", "1")
 	listed := sc.command("runs", "list", "--waiting")
-	if strings.Count(listed, "waits for a person") != 1 {
+	if strings.Count(listed, "needs attention") != 1 {
 		t.Error(listed)
 	}
 	sc.do("tickets", "discard", sc.id("free"), "--reason", "test")

@@ -182,7 +182,7 @@ func TestChildThatHasFailedPastItsPivotVoidsNothing(t *testing.T) {
 		if continues {
 			sc.act(goOn)
 			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
-			sc.prints("to be compensated: charge", "runs", "show", "1")
+			sc.prints("to be undone: charge", "runs", "show", "1")
 		}
 		sc.act(runs.RunAction{Do: runs.RunEnd})
 		sc.ends("failed", "charge ship")

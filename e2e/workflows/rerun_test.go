@@ -189,7 +189,7 @@ func TestRerunTakesNoSignalThatWasCompensated(t *testing.T) {
 	repeat := sc.Signal("run", "payment", `{"amount": 5, "id": "p1"}`)
 	sc.Drain()
 	sc.stopped(repeat, "dead", "compensated")
-	sc.refused("has compensated a signal", "runs", "signal", "--key", "run", "payment", "--data", `{"id":"p1","amount":5}`)
+	sc.refused("has undone a signal", "runs", "signal", "--key", "run", "payment", "--data", `{"id":"p1","amount":5}`)
 	sc.do("runs", "signal", "--key", "run", "payment", "--data", `{"id":"p2","amount":5}`)
 	sc.Require(rerunKey, "completed")
 }

@@ -131,7 +131,7 @@ func (a DeliveryAction) against(d shop.Delivery) string {
 	}
 	switch d.State {
 	case shop.DeliveryHeld:
-		return name + " was read: its order " + d.OrderID + " waits for a person, who decides it with `comanda order decide`"
+		return name + " was read: its order " + d.OrderID + " needs attention: decide it with `comanda order decide`"
 	case shop.DeliverySplit:
 		return name + " is a batch: retry those of its parts that were set aside"
 	case shop.DeliveryNews:

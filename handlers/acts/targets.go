@@ -138,7 +138,7 @@ func FindTarget(tx *outbox.Tx, names []string, name string) (Target, error) {
 		}
 		others = append(others, t.Name)
 	}
-	return Target{}, noTarget(fmt.Sprintf("there is no target %.50q: the targets are %s", name, strings.Join(others, ", ")))
+	return Target{}, noTarget(fmt.Sprintf("there is no effect %.50q: the effects are %s", name, strings.Join(others, ", ")))
 }
 
 type noTarget string

@@ -110,13 +110,13 @@ func (a Action) says(r Report) string {
 		s += fmt.Sprintf("; %s left out as being tried just now, or changed since the preview", count(r.Changed, "ticket"))
 	}
 	if r.Changed > 0 && a.endsTickets() {
-		s += "; to keep tickets from being tried, pause their target first (`comanda targets pause NAME`)"
+		s += "; to keep tickets from being tried, pause their effect first (`comanda targets pause NAME`)"
 	}
 	if r.Older > 0 {
 		s += fmt.Sprintf("; more may match before ticket %d", r.Older)
 	}
 	if r.Stored {
-		s += "; the same key may get the target's stored answer again"
+		s += "; the same key may get the service's stored answer again"
 	}
 	if len(r.LeftOut) > 0 {
 		s += "; " + ticketact.LeftOutText(r.LeftOutRuns())

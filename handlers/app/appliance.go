@@ -91,6 +91,7 @@ func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
 	defer started()
 	err := a.open(ctx, progress)
 	if err == nil {
+		a.logUpgradeSteps(ctx)
 		err = a.record(ctx)
 	}
 	if err != nil {

@@ -17,12 +17,12 @@ func TestTicketsOfAMissingEffectWait(t *testing.T) {
 		a.ask("POST", runDeskURL+"/api/tickets", `{"aggregate_id":"user-7","effect_type":"sms","idempotency_key":"sms:1","payload":{}}`)
 		time.Sleep(time.Minute)
 		a.wantRows(`SELECT status, attempts FROM outbox`, "pending 0")
-		a.has(a.page("/", "en"), "wait for the target sms")
+		a.has(a.page("/", "en"), "wait for the effect sms")
 
 		a.start("relay", "--config", newer) // beside the server, which still lacks the effect
 		time.Sleep(time.Minute)
 		a.wantRows(`SELECT effect_type, how FROM ledger`, "sms remote")
-		if strings.Contains(a.page("/", "en"), "wait for the target sms") {
+		if strings.Contains(a.page("/", "en"), "wait for the effect sms") {
 			t.Error("the warning stays")
 		}
 	})

@@ -266,7 +266,7 @@ func TestRerunThatARestoreHasLostDoesNotPayAgain(t *testing.T) {
 		defer d.start("serve")()
 		d.says(0, "restore --caught-up")
 		d.rerun(id+" --no-keep-done", "the lost database may have rerun")
-		d.says(0, "runs list --waiting", "waits for a person: restored")
+		d.says(0, "runs list --waiting", "needs attention: restored")
 		d.says(0, "runs continue 3")
 		time.Sleep(time.Minute)
 		d.says(0, "runs list --waiting", "in_doubt at pay")

@@ -17,7 +17,7 @@ func TestReportsKeepTheReleasedHeadingFailed(t *testing.T) {
 		s.ask("POST", here+"/api/orders/shop%2F7/refunds", `{"id":"R1","amount":116}`)
 		time.Sleep(time.Minute)
 		s.says(note, "report", "day")
-		s.pageShows("/day", "<dt>Need you</dt>")
+		s.pageShows("/day", "<dt>Need attention</dt>")
 		s.pageShows("/day?format=csv", ",Failed,Refunds failed,")
 	})
 }

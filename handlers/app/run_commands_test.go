@@ -108,13 +108,13 @@ func TestRunsSayWhatTheyWaitFor(t *testing.T) {
 		d.has(d.get("/api/runs/"+declined), `"detail":"refused`)
 		d.says(1, "runs cancel --key checkout:declined", "run "+declined+" has ended")
 		d.says(1, "runs cancel --key other", "no run has this key")
-		if report := d.says(0, "doctor"); strings.Contains(report, "wait for a person") {
+		if report := d.says(0, "doctor"); strings.Contains(report, "need attention") {
 			t.Errorf("a completed rollback is a trouble:\n%s", report)
 		}
 
 		huge := d.begin("checkout", "huge", "{}")
 		d.says(0, "runs show "+huge, "its result is missing", "(missing)", "comanda runs supply "+huge+" reserve --result JSON")
-		d.says(0, "doctor", "runs of workflows that wait for a person: 1;")
+		d.says(0, "doctor", "runs of workflows that need attention: 1;")
 		d.has(d.get("/metrics"), `comanda_runs_waiting{cause="missing_result",workflow="checkout"} 1`, `comanda_runs{state="rolled_back",workflow="checkout"} 1`)
 		d.says(0, "runs list --waiting", "missing_result at reserve")
 		d.says(2, "runs supply "+huge+" reserve --result {", "must be JSON")
@@ -125,7 +125,7 @@ func TestRunsSayWhatTheyWaitFor(t *testing.T) {
 
 		broken := d.begin("plain", "broken", `{"lines":"text"}`)
 		d.says(0, "runs show "+broken, "an expression of step lines has failed", "must give an array", "comanda runs refresh "+broken)
-		d.says(0, "receipt broken", "verdict: needs a person: 1 run waiting")
+		d.says(0, "receipt broken", "verdict: needs attention: 1 run waiting")
 
 		delayed := d.begin("later", "late", "{}")
 		d.says(0, "runs show "+delayed, "step charge, which is delayed until 2091-04-03")

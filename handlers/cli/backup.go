@@ -157,7 +157,7 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 		say(!holdsUndated, "wait for the senders: "+outbox.EarlyCatchUp)
 		say(holdsUndated, undatedRefundsWait)
 	default:
-		say(true, gap+". Tickets that may have been sent then are looked up or left to a person. So are new tickets, until your "+
+		say(true, gap+". Tickets that may have been sent then are looked up or need attention. So are new tickets, until your "+
 			"applications have added the lost ones again and you run `comanda restore --caught-up`")
 	}
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))

@@ -94,7 +94,7 @@ func (m *meaning) tell(c settings.ServeConfig, targets []string) {
 		}
 		for _, limit := range c.Remote.RefundLimits {
 			if name == outbox.LedgerRefund {
-				t.Notes = append(t.Notes, "refunds beyond "+limit.Text+" wait for a person")
+				t.Notes = append(t.Notes, "refunds beyond "+limit.Text+" need attention")
 			}
 		}
 		m.Targets = append(m.Targets, t)
@@ -192,7 +192,7 @@ func notesOn(t settings.TargetConfig) (all []string) {
 		return append(all, "a GET: it is never in doubt, and is repeated until the retry budget is spent")
 	}
 	if c.Mode() == outbox.AtLeastOnce {
-		return append(all, "delivery at-least-once: any 2xx is done; after a lost answer the same key again, until the retry budget is spent")
+		return append(all, "delivery at-least-once: a 2xx is done unless its body reports a failure; after a lost answer the same key again, until the retry budget is spent")
 	}
 	if t.Effect && t.Name != outbox.Centre {
 		guarantee := "exactly-once"
@@ -265,7 +265,7 @@ func meaningOf(c source.Config) sourceMeaning {
 	case c.Unknown == "accept":
 		m.Credit = "orders of customers without a limit are accepted"
 	case c.Unknown == "review":
-		m.Credit = "orders of customers without a limit wait for a person"
+		m.Credit = "orders of customers without a limit need attention"
 	default:
 		m.Credit = "orders of customers without a limit are refunded"
 	}
@@ -301,7 +301,7 @@ func (s *session) explain(m meaning) {
 		if t.Mode == "real" {
 			what = "REAL: " + t.Address
 		} else if t.Mode == "held" {
-			what = "no gateway: each refund waits for a person"
+			what = "no gateway: each refund needs attention"
 		} else if len(m.Problems) > 0 {
 			what = "simulated, unless a problem below is about it"
 		}

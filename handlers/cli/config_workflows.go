@@ -85,7 +85,7 @@ func stepMeaning(step workflow.Step) string {
 	add(step.FailWhen != "", "may fail by its result")
 	add(step.Optional, "optional")
 	add(step.GiveUp, "gives up when its retry budget is spent")
-	add(step.WaitsAtRejection(), "waits for an operator if it is rejected")
+	add(step.WaitsAtRejection(), "needs attention if it is rejected")
 	add(step.Pivot, "pivot")
 	add(step.Undo != "", "undone by "+step.Undo)
 	return strings.Join(parts, ", ")

@@ -24,7 +24,7 @@ func TestConfigTellsOfAWaitAtARejection(t *testing.T) {
 	var s session
 	steps := []workflow.Step{{Name: "label", Effect: "label", Undo: "void", OnRejection: "wait"}}
 	s.explainWorkflows(meaning{Workflows: []workflow.Definition{{Name: "fulfil", Steps: steps}}})
-	for _, want := range []string{"but a step with on-rejection asks first", "waits for an operator if it is rejected"} {
+	for _, want := range []string{"but a step with on-rejection asks first", "needs attention if it is rejected"} {
 		if !strings.Contains(s.out.String(), want) {
 			t.Errorf("no %q in\n%s", want, &s.out)
 		}

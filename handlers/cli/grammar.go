@@ -34,7 +34,7 @@ type grammar struct {
 	Report  reportCmd  `cmd:"" help:"Print the sales, profit and refunds of a period. They are added up by currency, source, article and cashier."`
 	Events  eventsCmd  `cmd:"" help:"Look at the events that orders came with."`
 	Tickets ticketsCmd `cmd:"" help:"Look at tickets, and deal with those that have failed."`
-	Runs    runsCmd    `cmd:"" help:"Look at the runs of workflows, and deal with those that wait for a person."`
+	Runs    runsCmd    `cmd:"" help:"Look at the runs of workflows, and deal with those that need attention."`
 	Targets targetsCmd `cmd:"" help:"Manage the services that comanda calls, such as your effects and the payment gateway."`
 	AppDB   appDBCmd   `cmd:"" name:"app-db" help:"Look after the table that comanda reads in your application's own SQLite file."`
 	Passwd  passwdCmd  `cmd:"" help:"Add a user, or set a user's password. A user can log in to the console from other machines."`
@@ -171,8 +171,8 @@ type articlesCmd struct {
 type orderCmd struct {
 	Show   orderShowCmd   `cmd:"" help:"Show an order and all that has happened to it."`
 	Find   orderFindCmd   `cmd:"" help:"Find orders by their number, customer, article or amount."`
-	Held   orderHeldCmd   `cmd:"" help:"List the orders that wait for a person, with the cause."`
-	Decide orderDecideCmd `cmd:"" help:"Decide orders that wait for a person."`
+	Held   orderHeldCmd   `cmd:"" help:"List the orders that need attention, with the cause."`
+	Decide orderDecideCmd `cmd:"" help:"Decide orders that need attention."`
 	Refund orderRefundCmd `cmd:"" help:"Give back some of an order's money, and articles. The order must have been delivered."`
 	Undo   orderUndoCmd   `cmd:"" help:"Undo a refund that you asked for, if it has not been sent yet."`
 
@@ -201,12 +201,12 @@ type ticketsCmd struct {
 }
 
 type targetsCmd struct {
-	List   targetListCmd   `cmd:"" help:"List the targets with their state."`
-	Test   targetTestCmd   `cmd:"" help:"Check a target's address and token. Only a lookup is sent."`
+	List   targetListCmd   `cmd:"" help:"List the effects with their state."`
+	Test   targetTestCmd   `cmd:"" help:"Check an effect's address and token. Only a lookup is sent."`
 	Check  targetCheckCmd  `cmd:"" help:"Test whether your service honours idempotency keys. Without --payload, only check that your application has its functions. With it, the requests are real, and no ticket is written. The exit code is 0 only if the responses support the effect's settings."`
-	Pause  targetPauseCmd  `cmd:"" help:"Send nothing to a target until it is resumed."`
+	Pause  targetPauseCmd  `cmd:"" help:"Send nothing of an effect until it is resumed."`
 	Resume targetResumeCmd `cmd:"" help:"Resume sending to a target. This ends its pause, its hold, and the waits of its tickets."`
-	Local  targetLocalCmd  `cmd:"" help:"Stop using a target's address, and only simulate its effects from now on."`
+	Local  targetLocalCmd  `cmd:"" help:"Stop using an effect's address, and only simulate its effects from now on."`
 }
 
 type sourceCmd struct {

@@ -33,7 +33,7 @@ Wait until the running server is ready.
 Follow what happens, one JSON object a line.
 .TP
 .B comanda tickets list \-\-status review
-Tickets that need a person.
+Tickets that need attention.
 `
 
 const manFiles = `.SH FILES

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"comanda/handlers/ops/changelog"
 	"comanda/handlers/settings"
 	"comanda/store"
 )
@@ -27,6 +28,11 @@ func (c *migrateCmd) Run(s *session) error {
 	err := s.openToUpgrade(c.DB, opt, func(db *store.DB) error {
 		path = s.show(db.Path()) // absolute, so that a pipeline's log shows a forgotten --db
 		m.From, m.To = store.Migrated(db)
+		if store.WasUpgraded(db) { // the servers will find nothing to upgrade, and so name no step
+			deployed, _ := s.deployed() // as in `comanda upgrade --check`
+			installation := changelog.Installation{Database: c.DB, Line: s.serverLine(c.fileFlag, "")}
+			changelog.LogAfterUpgrade(s.ctx, opt.Log, db, installation, deployed)
+		}
 		return nil
 	})
 	switch {

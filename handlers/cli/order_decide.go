@@ -36,7 +36,7 @@ func (c *orderHeldCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(rows)
 	case len(rows) == 0:
-		s.printf("no order waits for you\n")
+		s.printf("no order needs attention\n")
 		return nil
 	}
 	return s.table(func(line func(...string)) {

@@ -72,7 +72,7 @@ func (s *session) figures(statement book.Statement) error {
 }
 
 var entryTexts = map[string]string{
-	"stuck": "needs a person", "reported": "reported by the shop", "simulated": "simulated: no money moved", "replaced": "simulated, and paid for real since",
+	"stuck": "needs attention", "reported": "reported by the shop", "simulated": "simulated: no money moved", "replaced": "simulated, and paid for real since",
 	"off_debt": "taken off the debt", "dispute_pending": "disputed", "dispute_done": "charged back", "dispute_failed": "dispute closed",
 }
 

@@ -121,7 +121,7 @@ func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r whol
 }
 
 // failedColumnNote explains the heading FAILED, which can't be renamed because programs read it.
-const failedColumnNote = "the column FAILED includes all refunds that need a person: those that are held, are unclear or have failed\n"
+const failedColumnNote = "the column FAILED includes all refunds that need attention: those that are held, are unclear or have failed\n"
 
 func (s *session) printReport(r report.Report) error {
 	s.printf("%s to %s (%s)\n", r.FirstDay(), r.LastDay(), r.From.Format("MST"))

@@ -69,7 +69,7 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 		row("WARNING", "the application has CANCELLED this run, and a rerun may do what its customer no longer wants")
 	}
 	if r.HasDoubts() {
-		row("after a restore", "the lost database may have rerun some, so the new runs count as restored, and may wait for you")
+		row("after a restore", "the lost database may have rerun some, so the new runs count as restored, and may need attention")
 	}
 	for _, step := range r.Repeats {
 		name := "step " + step.Step + " of " + step.Workflow

@@ -24,7 +24,7 @@ type runStartCmd struct {
 	inputFlag
 	Key       runview.FilterValue `env:"-" placeholder:"KEY" help:"The run's idempotency key, with which the command can be repeated. The default is a random one."`
 	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"The run's aggregate_id. The default is the workflow's name."`
-	Wait      bool                `env:"-" help:"Wait until the run has ended or needs a person. Print its output if it has completed, and exit with 1 otherwise."`
+	Wait      bool                `env:"-" help:"Wait until the run has ended or needs attention. Print its output if it has completed, and exit with 1 otherwise."`
 	Step      string              `env:"-" placeholder:"NAME" help:"With --wait, wait only until this step has ended, and print its result. The run goes on."`
 	Timeout   time.Duration       `env:"-" placeholder:"TIME" help:"With --wait, give up after this time, such as 30s. The run goes on."`
 	fileFlag

@@ -30,7 +30,7 @@ type runsCmd struct {
 	Signal   runSignalCmd   `cmd:"" help:"Send a signal to a run, such as an approval."`
 	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done. A filter leaves out the runs past their pivot."`
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A failed child then counts as not happened. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
-	End      runEndCmd      `cmd:"" help:"End runs as failed that wait at a step that can't be undone, at a failed child, or before another path than they took in a replaced file. Nothing more is compensated."`
+	End      runEndCmd      `cmd:"" help:"End runs as failed that wait at a step that can't be undone, at a failed child, or before another path than they took in a replaced file. Nothing more is undone."`
 	Dismiss  runDismissCmd  `cmd:"" help:"Dismiss runs that have ended with steps that stay done, once you have seen to those. Nothing is sent."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's definition, and build their unsent and rejected requests anew. A run that it does not fit stays as it is, and the exit code is then 1."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
@@ -111,7 +111,7 @@ func runCells(r runs.Run) []string {
 		r.WaitsStep = "max-runs-by"
 	}
 	if r.WaitsFor != "" {
-		details = append(details, strings.TrimSuffix(fmt.Sprintf("waits for a person: %s at %s", r.WaitsFor, r.WaitsStep), " at "))
+		details = append(details, strings.TrimSuffix(fmt.Sprintf("needs attention: %s at %s", r.WaitsFor, r.WaitsStep), " at "))
 	}
 	standsAtStep := r.At != nil && r.At.Step != "" && r.WaitsFor == "" && !r.State.Ended()
 	if standsAtStep {
@@ -402,6 +402,6 @@ func restoredRunsText(tx *outbox.Tx) (string, error) {
 	if n == 0 {
 		return "", err
 	}
-	return fmt.Sprintf("runs that wait for a person, since the lost database may have rolled them back or taken another branch: %d; list them with "+
+	return fmt.Sprintf("runs that need attention, since the lost database may have rolled them back or taken another branch: %d; list them with "+
 		"`comanda runs list --waiting`, then use `comanda runs continue --restored` or `comanda runs cancel --restored`", n), err
 }

@@ -123,8 +123,8 @@ func TestSourceAndOrderActs(t *testing.T) {
 	run(0, "2", "sql", "SELECT count(*) FROM operator_log WHERE action = 'delivery retried'")
 
 	run(0, "shop/1  held   2.50 USD", "order", "held", "--cause", "trial")
-	run(0, "no order waits for you", "order", "held", "--cause", "notice")
-	run(0, "  waits       for a person: trial", "order", "show", "shop/1")
+	run(0, "no order needs attention", "order", "held", "--cause", "notice")
+	run(0, "  waits       for attention: trial", "order", "show", "shop/1")
 	run(0, "  amount      2.50 USD", "order", "show", "shop/1")
 	run(2, "name the orders and then accept, refund, nothing", "order", "decide", "shop/1")
 	run(2, "name the orders and then", "order", "decide", "refund")

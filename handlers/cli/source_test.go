@@ -69,7 +69,7 @@ func TestSourceTest(t *testing.T) {
 		code int
 		says []string
 	}{
-		{body, args("shop"), 0, []string{"signature  not checked: ", "shop/O1  customer shop/7  5.00 USD  2 × A", "no credit  POST https://gateway.example HTTP/1.1\n           A: b\n", "credit     nothing goes out: no [inventory]", "wait for a person", "\nnothing was sent\n"}},
+		{body, args("shop"), 0, []string{"signature  not checked: ", "shop/O1  customer shop/7  5.00 USD  2 × A", "no credit  POST https://gateway.example HTTP/1.1\n           A: b\n", "credit     nothing goes out: no [inventory]", "need attention", "\nnothing was sent\n"}},
 		{body, args("shop", "--header", signed), 0, []string{"signature  good"}},
 		{signed + "\n\n" + body, args("shop"), 0, []string{"signature  good"}},
 		{body + " ", args("shop", "--header", signed), 0, []string{"signature  WRONG"}},
@@ -79,7 +79,7 @@ func TestSourceTest(t *testing.T) {
 				"refund     1.00 USD  done, says the shop  the shop's id 9  comanda's key K  1 × A\n", "refunds    1.50 USD in all, without ids\n",
 				"refund     an unreadable amount of USD  done, says the gateway  the gateway's id re_1\n"}},
 		{`{"id":7,"status":"cancelled","currency":"USD","line_items":[],"refunds":[{"id":9,"total":"-1.00"}]}`, args("woo"), 0,
-			[]string{"GET /wp-json/wc/v3/orders/7/refunds", "read without its answer", "gone       woo/7: cancelled", "refund     1.00 USD  reported", "what is left waits for a person"}},
+			[]string{"GET /wp-json/wc/v3/orders/7/refunds", "read without its answer", "gone       woo/7: cancelled", "refund     1.00 USD  reported", "what is left needs attention"}},
 		{`{}`, args("shop"), 1, nil},
 		{`{"id":"T1"}`, args("till"), 1, []string{"GET https://till.example/orders/T1"}},
 		{`{"id":"T1"}`, args("till", "--asked", asked), 0, []string{"signature  none", "order      till/T1", "accepted   nothing goes out"}},

@@ -190,7 +190,7 @@ func (t *trial) description(s *mapping.Sale) {
 // outcomes shows the requests with credit and without. A shop that sells nothing on credit has the first alone.
 func (t *trial) outcomes(s *mapping.Sale) error {
 	if s.Order.Unpaid {
-		t.line("unpaid", "it draws an account down; without credit it waits for a person, and no money goes back")
+		t.line("unpaid", "it draws an account down; without credit it needs attention, and no money goes back")
 		return t.outcome("credit", s, true)
 	}
 	if t.source.Credit != nil && !*t.source.Credit {
@@ -228,7 +228,7 @@ func (t *trial) request(what string, o outbox.Outgoing) {
 		return outbox.Family(c.Name) == o.LedgerType && (c.Serves() == nil || c.Serves()(o.Refs()["gateway"]))
 	})
 	if i < 0 && o.LedgerType == outbox.LedgerRefund {
-		t.line(what, "nothing goes out: no [refund], so this waits for a person: "+o.Payload)
+		t.line(what, "nothing goes out: no [refund], so this needs attention: "+o.Payload)
 		return
 	}
 	if i < 0 {
@@ -259,7 +259,7 @@ func (t *trial) money(r *book.Report) {
 	case r.Ends == book.Released:
 		t.line("money", "the payment was never taken, so nothing is left to give back")
 	case r.Ends == book.Cancelled:
-		t.line("money", "a refund of what is left waits for a person")
+		t.line("money", "a refund of what is left needs attention")
 	}
 }
 

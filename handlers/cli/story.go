@@ -189,7 +189,7 @@ func saleRows(sale shop.Sale, decided bool, row func(...string)) {
 	row("  source    ", sale.Source) // as wide as the rows of a decided order
 	switch {
 	case sale.State == shop.SaleHeld:
-		row("  waits", "for a person: "+sale.Cause+"; decide it with `comanda order decide`")
+		row("  waits", "for attention: "+sale.Cause+"; decide it with `comanda order decide`")
 	case sale.Notice != "":
 		row("  notice", sale.Notice+"; when that is seen to: `comanda order decide ORDER_ID nothing`")
 	case sale.State != shop.SaleDecided:

@@ -19,7 +19,7 @@ type targetListCmd struct {
 }
 
 type targetFlag struct {
-	Name string `arg:"" help:"The target: refund, inventory, release, an effect or a workflow of the settings, or a gateway such as refund.stripe."`
+	Name string `arg:"" help:"The effect: refund, inventory, release, an effect or a workflow of the settings, or a gateway such as refund.stripe."`
 }
 
 type targetPauseCmd struct {
@@ -35,7 +35,7 @@ type targetResumeCmd struct {
 
 type targetLocalCmd struct {
 	targetFlag
-	IKnow bool `name:"i-know" env:"-" help:"Confirm that this target's effects are no longer sent. They count as done. Refunds wait for a person, or are simulated if there is no source, rule or warehouse."`
+	IKnow bool `name:"i-know" env:"-" help:"Confirm that this effect's tickets are no longer sent. They count as done. Refunds need attention, or are simulated if there is no source, rule or warehouse."`
 	fileFlag
 }
 
@@ -87,7 +87,7 @@ func whyWaiting(t acts.Target) string {
 		all = append(all, "it is too slow: check its `timeout` and its proxy's, and `comanda targets resume "+t.Name+"` tries again at once")
 	}
 	if t.Cautious() {
-		all = append(all, "other tickets wait, since each try that fails may need a person: `comanda targets resume "+t.Name+"` tries the next")
+		all = append(all, "other tickets wait, since each try that fails may need attention: `comanda targets resume "+t.Name+"` tries the next")
 	}
 	switch {
 	case t.NamedItsWait():
@@ -142,7 +142,7 @@ func (c *targetLocalCmd) Run(s *session) error {
 		return settings.Usage(err)
 	}
 	if !c.IKnow && c.Name == outbox.LedgerRefund {
-		return settings.Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then wait for a person, " +
+		return settings.Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then need attention, " +
 			"or are simulated if there is no source, rule or warehouse. To keep them waiting, use `comanda targets pause refund`"))
 	}
 	if !c.IKnow {
@@ -227,7 +227,7 @@ func (c *targetTestCmd) Run(s *session) error {
 		}
 	}
 	if tried == 0 {
-		return settings.Usage(fmt.Errorf("the settings give no address to a target %q: `comanda config check` lists the targets, and --config names another file", c.Name))
+		return settings.Usage(fmt.Errorf("the settings give no address to an effect %q: `comanda config check` lists the effects, and --config names another file", c.Name))
 	}
 	if wrong == nil {
 		s.printf("nothing was sent but a lookup\n")

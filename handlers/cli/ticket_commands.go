@@ -128,7 +128,7 @@ type outcomeFlags struct {
 	Happened    bool     `env:"-" help:"The effect has happened. The ticket becomes done." xor:"what" required:""`
 	NotHappened bool     `env:"-" help:"The effect has not happened. The ticket becomes dead, and can be retried." xor:"what" required:""`
 	Retry       bool     `env:"-" help:"With --not-happened: retry the ticket too, even one that a restore holds. A refund limit or a question about the order still stops it."`
-	Reference   string   `env:"-" placeholder:"TEXT" help:"The target's id for the effect, or the name of the person whom you asked."`
+	Reference   string   `env:"-" placeholder:"TEXT" help:"The service's id for the effect, or the name of the person whom you asked."`
 	Way         book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 

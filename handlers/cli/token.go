@@ -14,7 +14,7 @@ type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
 	Role string `env:"-" enum:"view,operate,send,cashier,metrics," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders. cashier can only use the till. metrics can only read /metrics."`
 
-	HoldRefunds   bool `env:"-" xor:"hold" help:"With --role send: the real refunds of its orders wait for a person. This is the default."`
+	HoldRefunds   bool `env:"-" xor:"hold" help:"With --role send: the real refunds of its orders need attention. This is the default."`
 	NoHoldRefunds bool `env:"-" xor:"hold" help:"With --role send: the real refunds of its orders go out at once. Only for a token that stays secret, never for a web page's."`
 	limitFlags
 	fileFlag
@@ -74,7 +74,7 @@ func (c *tokenAddCmd) Run(s *session) error {
 	s.printf("%s\n", token)
 	fmt.Fprintf(s.program.Stderr, "Keep it now: it is not shown again. Send it as Authorization: Bearer.\n%s\n", file)
 	if holdsRefunds {
-		fmt.Fprintln(s.program.Stderr, "The real refunds of its orders wait for you. A token that is made with --no-hold-refunds holds none.")
+		fmt.Fprintln(s.program.Stderr, "The real refunds of its orders need attention. A token that is made with --no-hold-refunds holds none.")
 	}
 	return nil
 }

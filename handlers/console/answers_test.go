@@ -56,7 +56,7 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	s := pendingRefund(t)
 	s.get("/").wants(200, "1 request was accepted")
 	for _, path := range []string{"/rail", "/orders/ORD-1", "/tickets/1"} {
-		s.get(path).wants(200, "pending at the target")
+		s.get(path).wants(200, "pending at the service")
 	}
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
 	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) {
@@ -86,7 +86,7 @@ func TestDoneRefundFails(t *testing.T) {
 	s.confirmed(retry).wants(200, "tried again")
 	s.get("/tickets/1").wants(200, "Earlier idempotency key", "k-1").never(`value="fail"`)
 	s.lang = "es"
-	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "falla en el destino anotada")
+	s.get("/orders/ORD-1").wants(200, "clave k-1 retirada", "falló después", "falla en el servicio anotada")
 }
 
 func TestHoldIsShownAndEnded(t *testing.T) {

@@ -117,7 +117,7 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 	ask.press("/rail/act", "reason", "r").wants(422, "Say what happened.")
 	ask.press("/rail/act", "happened", "yes").wants(422, "Give a reason")
 	for happened, rows := range map[string]int{"no": 0, "yes": 1} {
-		done := s.settleFirst(happened).wants(200, "1 refund, MXN 2,154.00", "Nothing needs you.")
+		done := s.settleFirst(happened).wants(200, "1 refund, MXN 2,154.00", "Nothing needs attention.")
 		if n := int(s.count(`SELECT count(*) FROM ledger WHERE how = 'by hand'`)); n != rows {
 			t.Errorf("%q left %d ledger rows", happened, n)
 		}
@@ -153,16 +153,16 @@ func TestOneFormResolvesAndSends(t *testing.T) {
 	form := s.get("/rail/confirm?do=resolve&id=1").wants(200, "Send it now")
 	form.press("/rail/act", "reason", "r", "happened", "retry").wants(200, "queued to be sent")
 	form.press("/rail/act", "reason", "r", "happened", "retry").wants(200, "Nothing was changed.")
-	s.get("/attention").wants(200, "Nothing needs you.")
+	s.get("/attention").wants(200, "Nothing needs attention.")
 }
 
 func TestLateNewsOfARefundPaidByHand(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
-	for outcome, want := range map[outbox.Evidence]string{outbox.Failed: "Nothing needs you.", outbox.Happened: "may have been paid twice"} {
+	for outcome, want := range map[outbox.Evidence]string{outbox.Failed: "Nothing needs attention.", outbox.Happened: "may have been paid twice"} {
 		s := pendingRefund(t)
 		s.get("/rail/confirm?do=resolve&id=1").press("/rail/act", "reason", "r", "happened", "no").never("/rail/undo")
-		s.settleFirst("yes").wants(200, "Nothing needs you.")
+		s.settleFirst("yes").wants(200, "Nothing needs attention.")
 		s.update(func(tx *outbox.Tx) error {
 			_, err := shop.In(tx).Hear(shop.News{Key: "k-1", Outcome: outcome})
 			return err
@@ -215,7 +215,7 @@ func TestDifferenceIsSettled(t *testing.T) {
 	ask.press("/attention/settle", "reason", "a slip").wants(200, "settled already")
 	done.press("/attention/undo").wants(200, "2 orders came again")
 	again("E3", `[]`)
-	s.get("/attention").wants(200, "Nothing needs you.")
+	s.get("/attention").wants(200, "Nothing needs attention.")
 	s.get("/relay").wants(200, "a slip")
 }
 
@@ -235,10 +235,10 @@ func TestEveryOtherItemIsFinished(t *testing.T) {
 	if s.count(`SELECT count(*) FROM deliveries WHERE state = 'held'`) != 1 {
 		t.Error("the reopened order's delivery stays closed")
 	}
-	done := s.get(ask).press("/waiting/act", "reason", "r").wants(200, "Nothing needs you.")
+	done := s.get(ask).press("/waiting/act", "reason", "r").wants(200, "Nothing needs attention.")
 	s.get(ask).wants(200).never("/waiting/act") // Back
 	s.deliver(`{"cancelled":true}`, shop.DeliveryGone, "refunded", "shop/1")
-	done.press("/waiting/undo").wants(200, "Too late", "Nothing needs you.")
+	done.press("/waiting/undo").wants(200, "Too late", "Nothing needs attention.")
 }
 
 // queue adds n pending refunds of 1.01 MXN.

@@ -464,7 +464,7 @@ func TestRelayAndTargets(t *testing.T) {
 	s.get("/relay").wants(200, "the bank asked", "Resume refund", "Pause delivery")
 	s.get("/attention").wants(200, "find out why it was paused")
 	s.do("POST", "/targets/refund", url.Values{"do": {"resume"}})
-	s.get("/attention").wants(200, "Nothing needs you.")
+	s.get("/attention").wants(200, "Nothing needs attention.")
 	if p := s.do("POST", "/targets/nothing", url.Values{"do": {"pause"}}); p.status != 404 {
 		t.Errorf("a target that does not exist: %d", p.status)
 	}

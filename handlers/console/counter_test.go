@@ -121,7 +121,7 @@ func TestFirstPageOfAWebShop(t *testing.T) {
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.decide("ORD-2")
 	s.get("/").hasMenu("/ /orders /attention /day").
-		wants(200, ">Reports<", "2 orders", "refunds that are on their way", "Need you", "refunds of any day", "woo on trial", "SIMULATED").lacks(`id="lesson"`)
+		wants(200, ">Reports<", "2 orders", "refunds that are on their way", "Need attention", "refunds of any day", "woo on trial", "SIMULATED").lacks(`id="lesson"`)
 }
 
 func TestAllIsWellStandsAlone(t *testing.T) {

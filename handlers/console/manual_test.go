@@ -41,8 +41,8 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 	s, link := newShop(t), regexp.MustCompile(`rel="help" href="([^"]*)"`)
 	for _, c := range []struct{ lang, path, want string }{
 		{"en", "/?try", "/manual/console"},
-		{"en", "/waiting", "/manual/attention#orders-that-wait-for-a-person"},
-		{"es", "/waiting", "/manual/attention#pedidos-que-esperan-a-una-persona"},
+		{"en", "/waiting", "/manual/attention#orders-that-need-attention"},
+		{"es", "/waiting", "/manual/attention#pedidos-que-requieren-atención"},
 		{"es", "/sessions", "/manual/setup#usuarios-y-tokens"},
 		{"en", "/manual", ""},
 	} {

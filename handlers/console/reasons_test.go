@@ -27,7 +27,7 @@ func TestReasonFollowsTheCause(t *testing.T) {
 		{outbox.NewReason("", outbox.CauseUnknown, "answer", "500: its gateway has declined the refund: Insufficient funds"), "declined_funds"},
 		{outbox.NewReason("", outbox.CauseUnknown, "answer", "500: its gateway has declined the refund: No."), "declined"},
 		{outbox.NewReason("", outbox.CauseFailed, "answer", "expired_card"), "card"},
-		{outbox.NewReason("it has failed at the target (expired_card)", outbox.CauseFailed), "card"},
+		{outbox.NewReason("it has failed at the service (expired_card)", outbox.CauseFailed), "card"},
 		{outbox.NewReason("", outbox.CauseFailed).Quoting(outbox.Reason{Detail: "402: expired_card"}), "card"},
 		{outbox.NewReason("not sent to pay: no such host", outbox.CauseUnanswered, "kind", "not_sent", "failure", "no such host"), "other"},
 		{outbox.NewReason("422 Unprocessable Entity: out_of_stock", outbox.CauseOther), "stock"},

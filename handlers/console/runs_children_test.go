@@ -17,7 +17,7 @@ func TestPagesLeadThroughATree(t *testing.T) {
 	f.says("/runs/1/cancel", "With its parent and its children")
 	f.succeed("mail.send", "{}")
 	f.says("/runs/2", "Parent: run 1", "Next: run 4")
-	f.says("/runs/1", "another run needs a person", "Open run 4").hasBadge("1")
+	f.says("/runs/1", "another run needs attention", "Open run 4").hasBadge("1")
 
 	f.get("/runs/2/cancel").press("/runs/4/act").wants(200, "Previous: run 2")
 	f.plan()

@@ -49,7 +49,7 @@ func TestHeadlineOfAChildNamesItsParentsDeadline(t *testing.T) {
 	f.start("trip", "{}", "A")
 	f.startChildren("expense")
 	f.says("/runs/2", "A parent has its deadline before that wait ends")
-	f.says("/orders/A", "since its run has started").lacks("noted as done, confirmed by the target")
+	f.says("/orders/A", "since its run has started").lacks("noted as done, confirmed by the service")
 }
 
 func TestHeadlineNamesWhatEndsAWaitFirst(t *testing.T) {
@@ -147,5 +147,5 @@ func TestBarOfAWaitingChildLastsUntilNow(t *testing.T) {
 	storetest.Exec(t, f.db.Path(), `UPDATE runs SET started_at = started_at - 2 * 3600 * 1000`)
 	storetest.Exec(t, f.db.Path(), `UPDATE outbox SET created_at = created_at - 2 * 3600 * 1000`)
 	f.says(parent, `<span class="num">2 h`, "<title>2 h")
-	f.says("/runs?workflow=trip", "a child needs a person", "Need a person 0")
+	f.says("/runs?workflow=trip", "a child needs attention", "Need attention 0")
 }

@@ -21,11 +21,11 @@ func TestRejectedUndoIsToldAsSuch(t *testing.T) {
 	f.end("card.charge", func(tx *outbox.Tx, token string, id int64) (bool, error) {
 		return tx.MarkDead(token, id, "402: declined")
 	})
-	f.get("/").wants(200).lacks("is stuck") // its run is about to roll back by itself
+	f.get("/").wants(200).lacks("can't go on") // its run is about to roll back by itself
 	f.plan()
 	f.refuse("seat.free")
-	f.get("/").wants(200, "is stuck")
-	f.get("/runs").wants(200, `class="urgent"`, "needs a person", "<b>undo of reserve</b>")
+	f.get("/").wants(200, "can't go on")
+	f.get("/runs").wants(200, `class="urgent"`, "needs attention", "<b>undo of reserve</b>")
 	f.get(path).wants(200, `id="fault"><b>undo of reserve</b>`, "</span> done</span>", "undo of <b>reserve</b>")
 	f.get("/runs?state=rolling_back&since=1h").wants(200, path, "/runs/matching")
 	f.get("/runs/matching?workflow=checkout&since=then&do=cancel").wants(422)

@@ -14,7 +14,7 @@ func TestRunsPageExplainsAWaitAtARejection(t *testing.T) {
 	}})
 	run := f.start("visit", `{}`, "1")
 	f.succeed("seat.reserve", `{}`)
-	f.says(run, "Waits for a person if it is rejected").lacks("If you discard the ticket")
+	f.says(run, "Needs attention if it is rejected").lacks("If you discard the ticket")
 	f.refuse("mail.send")
 	f.says(run, "retry or discard", "If you discard the ticket or cancel the run, it is rolled back", "Its deadline still applies").hasBadge("1")
 	f.says("/attention", "visit")

@@ -47,7 +47,7 @@ func TestRollbackAsksAboutAnIrreversibleStep(t *testing.T) {
 	t.Parallel()
 	f := chargedCheckout(t, false, false)
 	f.leaveInDoubt("pass.print")
-	f.actSays(runs.RunCancel, "to be compensated: reserve, charge; perhaps done, and can't be compensated: print")
+	f.actSays(runs.RunCancel, "to be undone: reserve, charge; perhaps done, and can't be undone: print")
 	f.resolvePrint("yes")
 	question := f.says("/runs/1", "“print” has done something that can't be undone", "Will be undone: reserve, charge.", "Continue the rollback")
 	f.says("/attention", "a step that can't be undone is done").hasBadge("1")
@@ -79,8 +79,8 @@ func TestDiscardSaysWhatIsCompensated(t *testing.T) {
 		hasPivot, isOptional bool
 		page, ending         string
 	}{
-		{false, false, "This rolls back 1 run. Will be undone: reserve, charge.", "; it rolls back 1 run; to be compensated: reserve, charge; done, and not compensated: print; a rollback may first wait for your decision about: print"},
-		{true, false, "past its pivot: print.", "; nothing is compensated in a run that is past its pivot: print; done, and not compensated: reserve, charge"},
+		{false, false, "This rolls back 1 run. Will be undone: reserve, charge.", "; it rolls back 1 run; to be undone: reserve, charge; done, and not undone: print; a rollback may first wait for your decision about: print"},
+		{true, false, "past its pivot: print.", "; nothing is undone in a run that is past its pivot: print; done, and not undone: reserve, charge"},
 		{false, true, `value="discard"`, ""},
 	} {
 		f := chargedCheckout(t, c.hasPivot, c.isOptional)
@@ -122,7 +122,7 @@ func TestRunPastItsPivotIsSparedAndItsFailureIsTold(t *testing.T) {
 
 	f.get("/rail/confirm?do=discard&id=5").press("/rail/act", "reason", "no address").wants(200)
 	f.plan()
-	f.says("/runs/1", "needs a person", "These steps stay done: reserve, charge, print.", `value="dismiss"`)
+	f.says("/runs/1", "needs attention", "These steps stay done: reserve, charge, print.", `value="dismiss"`)
 	f.says("/attention", "1 run has ended with steps that stay done", "do=dismiss").hasBadge("1")
 	const all = "/runs/matching?waiting=uncompensated"
 	f.says(all+"&do=dismiss", "Dismiss 1 run?", "reserve, charge, print").press(all).wants(200, "1 run is dismissed")

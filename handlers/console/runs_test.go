@@ -252,7 +252,7 @@ func TestRunPageFollowsARollback(t *testing.T) {
 	f.says(run, "rolled back after the step “charge” failed", "<title>reserve: undone", "402: declined", `href="/tickets/4"`)
 
 	f.says("/", "All is well", `state=rolled_back&workflow=checkout">1<`).lacks("/rail?type=checkout").hasBadge("0")
-	f.says("/attention", "Nothing needs you.")
+	f.says("/attention", "Nothing needs attention.")
 	f.says("/tickets/1", "has started a run", `href="/runs/1"`)
 	f.says("/tickets/2", "is the step “reserve”", `href="/runs/1#step-reserve"`, `"id": "14C"`).lacks(`value="resend"`)
 	f.says("/orders/cart-1", `href="/runs/1"`)
@@ -363,7 +363,7 @@ func TestRunTakesTodaysDefinition(t *testing.T) {
 	if strings.Contains(p.body, "<b>no address") {
 		t.Error("jq's message is markup")
 	}
-	f.says("/attention", "because an expression has failed").lacks("Nothing needs you")
+	f.says("/attention", "because an expression has failed").lacks("Nothing needs attention")
 	f.submit(run+"/act", url.Values{"do": {"refresh"}}).wants(200, "has today's definition already")
 	f.setUp(oneStep(workflow.Step{Payload: `error("<b>no name")`}))
 	question := f.get(run).press(run+"/act", "do", "refresh")

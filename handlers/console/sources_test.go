@@ -90,7 +90,7 @@ func TestSources(t *testing.T) {
 	}
 	s.get("/attention").wants(200, "1 message from")
 	s.do("POST", "/deliveries/retry", url.Values{"source": {"shop"}})
-	s.get("/attention").wants(200, "Nothing needs you.")
+	s.get("/attention").wants(200, "Nothing needs attention.")
 	s.get("/relay").wants(200, "message retried")
 	s.do("POST", "/deliveries/retry", url.Values{}).wants(400)
 	s.update(func(tx *outbox.Tx) error {
@@ -125,7 +125,7 @@ func TestCalmCauses(t *testing.T) {
 	s := newShop(t)
 	s.hold("shop/1", inbox.CauseTrial, "")
 	s.hold("shop/2", inbox.CauseBeforeLive, "")
-	s.get("/attention").wants(200, "Nothing needs you.")
+	s.get("/attention").wants(200, "Nothing needs attention.")
 	s.get("/").wants(200, "<title>Home", "All is well", "An order has come today, and waits.", `href="/waiting"`).lacks("No order has come")
 	s.hold("shop/3", inbox.CauseUnknownCustomer, "")
 	s.get("/attention").wants(200, "Customer without a credit limit · 1 order · USD 5.00")
@@ -163,8 +163,8 @@ func TestChoose(t *testing.T) {
 	for _, id := range []string{"shop/1", "shop/2", "shop/3"} {
 		s.hold(id, inbox.CauseSamePayment, "pay_"+id[:5])
 	}
-	s.get("/waiting?cause=same+payment").wants(200, "3 orders · USD 15.00", "compare the two", "shop/2 USD 5.00, Waits for a person")
-	s.get("/orders/shop%2F1").wants(200, "Waits for a person", `id="statement"`, "Payment of another order too", "These orders name the same payment", "This order", "What the web shop sent about it", "Give back")
+	s.get("/waiting?cause=same+payment").wants(200, "3 orders · USD 15.00", "compare the two", "shop/2 USD 5.00, Needs attention")
+	s.get("/orders/shop%2F1").wants(200, "Needs attention", `id="statement"`, "Payment of another order too", "These orders name the same payment", "This order", "What the web shop sent about it", "Give back")
 	ask := func(do string) response {
 		return s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseSamePayment}, "do": {do}})
 	}

@@ -255,7 +255,7 @@ func TestPageOfALongStorySaysThatItIsCut(t *testing.T) {
 func TestHangingTicketSaysHowToGiveItUp(t *testing.T) {
 	s := newShop(t)
 	s.ticketIn("mail", outbox.StatusPending, false)
-	const advice = "first pause its target"
+	const advice = "first pause its effect"
 	s.get("/tickets/1").wants(200).never(advice)
 	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 60000, claimed_at = 1`)
 	s.get("/tickets/1").wants(200, advice)

@@ -227,9 +227,9 @@ func TestQuotedWordsStay(t *testing.T) {
 	s.get("/tickets/1").wants(200, `<span lang="en">a sentence of an old file</span>`)
 
 	id := s.decide("ORD-2")
-	why := outbox.NewReason("it has failed at the target (402: expired_card)", outbox.CauseFailed, outbox.ArgOvertaken, "yes").Quoting(outbox.Reason{Detail: "402: expired_card"})
+	why := outbox.NewReason("it has failed at the service (402: expired_card)", outbox.CauseFailed, outbox.ArgOvertaken, "yes").Quoting(outbox.Reason{Detail: "402: expired_card"})
 	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.MarkDeadFor(token, id, why) })
-	const said = `antes que esta; falló en el destino (<q lang="">402: expired_card</q>)`
+	const said = `antes que esta; falló en el servicio (<q lang="">402: expired_card</q>)`
 	s.get("/rail").wants(200, said)
 
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
@@ -237,7 +237,7 @@ func TestQuotedWordsStay(t *testing.T) {
 	s.submit("/rail/act", act).wants(200)
 	for _, path := range []string{"/relay", "/orders/ORD-2"} {
 		s.get(path).wants(200, "tarea descartada", "estado anterior: fallida: ", said, `; <q lang="">pagó aquí (send again)</q> (referencia R-7)`).
-			lacks("was dead", "failed at the target", "enviar de nuevo")
+			lacks("was dead", "failed at the service", "enviar de nuevo")
 	}
 }
 

@@ -105,7 +105,7 @@ func TestReferenceHasEveryCauseOfAWait(t *testing.T) {
 		}
 	}
 	slices.Sort(causes)
-	rows := rowsUnder(page(t, "reference-runs", "en").Text, "Why a run waits for an operator")
+	rows := rowsUnder(page(t, "reference-runs", "en").Text, "Why a run needs attention")
 	if diff := cmp.Diff(causes, slices.Sorted(maps.Keys(rows))); diff != "" {
 		t.Errorf("-program +reference:\n%s", diff)
 	}

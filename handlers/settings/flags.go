@@ -49,7 +49,7 @@ type ServeFlags struct {
 	Zone              string `placeholder:"ZONE" help:"The time zone of pages, reports and schedules. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the user admin. It is read at the start and whenever it changes. Without it, add users with comanda passwd."`
 	LoginFlag
-	Insecure bool `group:"Operators" help:"Accept other machines although there is no user. They can't open the console. Unless /webhooks/orders has a secret, they can send orders without a token, whose real refunds wait for you."`
+	Insecure bool `group:"Operators" help:"Accept other machines although there is no user. They can't open the console. Unless /webhooks/orders has a secret, they can send orders without a token, whose real refunds need attention."`
 	logFlags
 }
 

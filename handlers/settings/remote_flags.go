@@ -24,7 +24,7 @@ type remoteFlags struct {
 	Shop          string        `placeholder:"NAME" help:"This database's name within the idempotency keys that comanda sends. It is saved in the database, and starts as a random one. none leaves it out."`
 	RetryBase     time.Duration `group:"Retries" default:"5s" placeholder:"DURATION" help:"The longest wait after the first failed try. It doubles with each further one."`
 	RetryMax      time.Duration `group:"Retries" default:"6h" placeholder:"DURATION" help:"The longest wait between two tries, at most 24h."`
-	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"How many tries may end with an unknown outcome before comanda asks the target or you, 1 to 1000."`
+	RetryBudget   int           `group:"Retries" default:"12" placeholder:"N" help:"How many tries may end with an unknown outcome before comanda asks the service or you, 1 to 1000."`
 	OnLineFailure string        `enum:"review,compensate" default:"review" placeholder:"WHAT" help:"What to do when the warehouse rejects an article: review asks you, and compensate puts the other articles back and refunds the order."`
 	AlertURL      string        `name:"alert-url" placeholder:"URL" help:"Where to send alerts, such as Slack or ntfy."`
 	AlertInsecure bool          `name:"alert-insecure-http" help:"Allow plain http to another machine, although others on the network can read and change it."`

@@ -20,12 +20,12 @@ import (
 // targetFlags are the flags of one target, behind its prefix: --refund-url. They are also the keys of its table, which
 // set reads by the tags name, default and enum.
 type targetFlags struct {
-	URL         string         `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is simulated, but a real shop's refund waits for a person."`
+	URL         string         `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is simulated, but a real shop's refund needs attention."`
 	Timeout     time.Duration  `name:"timeout" default:"20s" placeholder:"DURATION" help:"How long one request may take, 100ms to 10m. --lease must be at least twice as long."`
 	TokenFile   string         `name:"token-file" placeholder:"FILE" help:"A file with the ${target} target's bearer token."`
-	KeyTTL      *time.Duration `name:"key-ttl" placeholder:"DURATION" help:"How long the target remembers an idempotency key, such as 24h. Without it, or with 0, a request with an unknown outcome is never repeated."`
+	KeyTTL      *time.Duration `name:"key-ttl" placeholder:"DURATION" help:"How long the service remembers an idempotency key, such as 24h. Without it, or with 0, a request with an unknown outcome is never repeated."`
 	LookupURL   string         `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a request was carried out. {key} in the address is replaced by its key."`
-	LookupGrace time.Duration  `name:"lookup-grace" default:"60s" placeholder:"DURATION" help:"How long the target may need before a lookup shows a request, 0 to 24h."`
+	LookupGrace time.Duration  `name:"lookup-grace" default:"60s" placeholder:"DURATION" help:"How long the service may need before a lookup shows a request, 0 to 24h."`
 	Rate        string         `name:"rate" default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
 	Concurrency int            `name:"concurrency" default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
 	Accept      string         `name:"accept" enum:"json,plain,any" default:"${accept}" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer. Own effects also have plain."`
@@ -36,7 +36,7 @@ type targetFlags struct {
 	KeyForm      string        `name:"key-form" enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The form of the key that is sent: plain, such as centro_refund_ORD-1, or uuid."`
 	SuccessWords []string      `name:"success-words" placeholder:"WORD" help:"More states in an answer that mean done, separated by commas."`
 	On202        string        `name:"on-202" placeholder:"WHAT" help:"What a 202 answer means: done or pending. The default is pending for refunds and for an own effect with a lookup, and otherwise done."`
-	PendingFor   time.Duration `name:"pending-for" default:"72h" placeholder:"DURATION" help:"How long an effect may stay pending at the target before comanda asks you, 1s to 8760h."`
+	PendingFor   time.Duration `name:"pending-for" default:"72h" placeholder:"DURATION" help:"How long an effect may stay pending at the service before comanda asks you, 1s to 8760h."`
 
 	InsecureHTTP bool `name:"insecure-http" help:"Allow plain http to another machine, although others on the network can read and change it."`
 

@@ -56,7 +56,7 @@ var ErrPruned = errors.New("it has ended, and was pruned")
 
 // ErrNeedsOperator is returned by [Run.Await] if a run can't go on by itself, for example because it is unknown whether a step
 // has happened. The run has not ended, so don't start its work anew. The message names the command that shows what to do.
-var ErrNeedsOperator = errors.New("it needs an operator")
+var ErrNeedsOperator = errors.New("it needs attention")
 
 // ErrClosed says that [Queue.Close] was called. Tickets and runs go on in the next process.
 var ErrClosed = db.ErrClosed

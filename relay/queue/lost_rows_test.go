@@ -151,7 +151,7 @@ func (r *chargedRun) awaitHeld(key string) {
 		if status.State == "done" {
 			r.t.Fatalf("%s was sent", key)
 		}
-		return strings.Contains(status.Detail, "waits for a person")
+		return strings.Contains(status.Detail, "needs attention")
 	})
 }
 

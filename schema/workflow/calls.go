@@ -41,7 +41,7 @@ func (c Catalog) CheckChild(ancestors []string, s Step) error {
 	case len(ancestors)+c.height(s.Workflow, map[string]int{}) > MaxDepth:
 		return fmt.Errorf("with %s, children are nested beyond the limit, which is a depth of %d", s.Workflow, MaxDepth)
 	case slices.ContainsFunc(child.Steps, Step.coversChild) && !s.coversChild():
-		return fmt.Errorf("%s has an undo or a pivot, and only this step can compensate a completed child: give it an undo, or make it a pivot", s.Workflow)
+		return fmt.Errorf("%s has an undo or a pivot, and only this step can undo a completed child: give it an undo, or make it a pivot", s.Workflow)
 	case child.Exclusive == "skip", child.Exclusive == "latest":
 		return fmt.Errorf(`%s has exclusive = %q, and a child must not be dropped: it may only use "queue"`, s.Workflow, child.Exclusive)
 	}

@@ -48,7 +48,7 @@ func (c *compiler) checkGiveUp(s *step) {
 	case !s.Optional:
 		c.refuse(s, "give-up", "give-up needs optional = true, since a run must not fail by a step that may have happened")
 	case s.Undo != "":
-		c.refuse(s, "give-up", "a step that gives up may have happened, and would not be compensated: leave undo or give-up out")
+		c.refuse(s, "give-up", "a step that gives up may have happened, and would not be undone: leave undo or give-up out")
 	}
 }
 

@@ -23,7 +23,7 @@ func (c *compiler) checkAgainstPivots(s *step) {
 		comesAfter := s.dependsOn(pivot)
 		switch {
 		case comesAfter && s.Undo != "":
-			c.refuse(s, "undo", "it comes after the pivot %s, where nothing is compensated: leave undo out, or put it before the pivot", pivot.Name)
+			c.refuse(s, "undo", "it comes after the pivot %s, where nothing is undone: leave undo out, or put it before the pivot", pivot.Name)
 			return
 		case s.Undo != "":
 			c.refuse(s, "undo", "it has an undo, and could run beside the pivot %s: add it to the after of %[1]s", pivot.Name)

@@ -62,7 +62,7 @@ func (c *compiler) checkOnlyWakes(s *step) {
 	case s.Timeout == "":
 		c.refuse(s, "only-wakes", "only-wakes needs timeout, since the run must not depend on the signal")
 	case s.Undo != "":
-		c.refuse(s, "only-wakes", "a signal that only wakes leaves nothing to compensate: leave undo or only-wakes out")
+		c.refuse(s, "only-wakes", "a signal that only wakes leaves nothing to undo: leave undo or only-wakes out")
 	case s.FailWhen != "":
 		c.refuse(s, "only-wakes", "a signal that only wakes has no data to check: leave fail-when or only-wakes out")
 	case s.Pivot:

@@ -53,7 +53,7 @@ func judgeClock(synchronised bool, err error) Check {
 	switch {
 	case err != nil:
 		c.Level, c.Answer = LevelWarning, "it can't be told whether it is synchronised: "+err.Error()
-		c.Detail = "a request that was unanswered when the machine restarted is looked up, or waits for a person"
+		c.Detail = "a request that was unanswered when the machine restarted is looked up, or needs attention"
 	case !synchronised:
 		c.Level, c.Answer, c.Detail = LevelWarning, "not synchronised", "times in the file may be wrong; the order of things is not: it does not come from the clock"
 	}

@@ -10,7 +10,7 @@ func checkMachine(_ context.Context, db *DB) (all []Check) {
 	boot, _ := db.Boot()
 	if boot == "" {
 		all = append(all, Check{Code: "boot_clock", Name: "boot clock", Level: LevelWarning, Answer: "this system gives none",
-			Detail: "the age of an unanswered request can't be proven after a restart, so it is looked up or waits for a person"})
+			Detail: "the age of an unanswered request can't be proven after a restart, so it is looked up or needs attention"})
 	}
 	if db.Identity().Inode == 0 {
 		all = append(all, Check{Code: "file_identity", Name: "file's identity", Level: LevelWarning, Answer: "this filesystem keeps none",

@@ -78,8 +78,8 @@ func (c LoginCause) Text() string {
 		ByLimits:   "because a user or a token is limited",
 		ByFlag:     "by require-login",
 		ByChoice:   "until `comanda passwd --local-login optional`",
-		BySettings: "because the settings have a source, a secret or a target that moves money",
-		ByDatabase: "because the database has had a user, a token or a target with a secret",
+		BySettings: "because the settings have a source, a secret or an effect that moves money",
+		ByDatabase: "because the database has had a user, a token or an effect with a secret",
 	}[c]
 }
 

@@ -120,7 +120,7 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 }
 
 // ReasonRowLost is the cause of a ticket that a repair has left to a person.
-var ReasonRowLost = NewReason("the file was repaired, and a part of this ticket was lost: ask its target whether it happened. If it did not, do it by hand and settle it", CauseRowLost)
+var ReasonRowLost = NewReason("the file was repaired, and a part of this ticket was lost: ask its service whether it happened. If it did not, do it by hand and settle it", CauseRowLost)
 
 // Acknowledged is the last sequence number that the closed file at path is known to have committed, by the lock files of dead
 // processes and by its watermark. It is 0 if there is no such evidence.

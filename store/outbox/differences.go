@@ -373,7 +373,7 @@ func (k KnownTicket) reason() Reason {
 	case k.Status == StatusDone:
 		return NewReason(before+"was done: resolve it as happened, since a send could make it happen twice", CauseDiffers, "kind", "done")
 	}
-	return NewReason(before+"was sent and had not ended: ask its target whether it happened", CauseDiffers, "kind", "sent")
+	return NewReason(before+"was sent and had not ended: ask its service whether it happened", CauseDiffers, "kind", "sent")
 }
 
 const (

@@ -52,7 +52,7 @@ func (e Epoch) FollowsRepair() bool { return e.Cause == ByRepair || e.Cause == B
 func (e Epoch) Summary() string {
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	return fmt.Sprintf("this file was %s and may have forgotten orders and refunds: it does not know what happened from %s to %s. "+
-		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own (or with one, if the clock was not synchronised), "+
+		"Tickets that may have been sent then are looked up or need attention. So are those of every new order without a time of its own (or with one, if the clock was not synchronised), "+
 		"until the senders have repeated their old orders and you run `comanda restore --caught-up`. Refunds among them that the gateway does not know wait until then", e.Cause, at(e.KnownAt), at(e.BeganAt))
 }
 

@@ -32,7 +32,7 @@ func (tx *Tx) afterFailover() error {
 	}
 	tx.sql.OnCommit(func() {
 		tx.db.opt.Log.Warn("the database was " + cause + ", and may lack the last orders and refunds. Tickets that may have been sent are looked up, " +
-			"repeated under their keys or left to a person, until the senders have repeated their orders and you run `comanda restore --caught-up`")
+			"repeated under their keys or need attention, until the senders have repeated their orders and you run `comanda restore --caught-up`")
 	})
 	replayedAt, err := tx.lastReplayedCommit()
 	if err != nil {

@@ -70,7 +70,7 @@ type Unprepared struct{ Reply }
 func (u *Unprepared) Error() string { return u.Detail }
 
 // ErrUnkept is the error of a request that is needless, since its target keeps no stock of the ticket's article.
-var ErrUnkept = errors.New("the target keeps no stock of this article")
+var ErrUnkept = errors.New("the service keeps no stock of this article")
 
 // Unkept is the ledger's column how for the ticket of such a request.
 const Unkept = "unkept"

@@ -132,7 +132,7 @@ func isSecret(own bool, path string) bool {
 // encryptedMark stands between the host and the encrypted path.
 const encryptedMark = "/…"
 
-var errRequestURL = errors.New("the stored request's URL does not belong to its target's address")
+var errRequestURL = errors.New("the stored request's URL does not belong to its effect's address")
 
 // storedHead is the column wire_head of a request to a target at targetURL.
 func storedHead(r Request, target, targetURL string) string {

@@ -168,10 +168,10 @@ func olderThan(s views.Story, h prune.Horizon) bool {
 // sealStory adds to a Seal the open matters that a receipt does not show.
 func sealStory(s views.Story, seal Seal) (sha256 []byte, open string) {
 	if s.Sale != nil && s.Sale.Notice != "" {
-		return nil, "needs a person: " + s.Sale.Notice
+		return nil, "needs attention: " + s.Sale.Notice
 	}
 	if s.Money != nil && len(s.Money.Questions) > 0 {
-		return nil, "needs a person: " + s.Money.Questions[0].Text
+		return nil, "needs attention: " + s.Money.Questions[0].Text
 	}
 	for _, run := range s.Runs { // it may have no open ticket
 		if !run.State.Ended() {

@@ -77,7 +77,7 @@ const (
 
 var runRefusals = map[string]string{
 	"ended":          "has ended",
-	"no_alert":       "has nothing to dismiss: it is dismissed already, or has not ended with steps that need a person",
+	"no_alert":       "has nothing to dismiss: it is dismissed already, or has not ended with steps that need attention",
 	"rolling_back":   "is being rolled back already",
 	"ending":         "is ending already",
 	"pivot_open":     "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
@@ -94,7 +94,7 @@ var runRefusals = map[string]string{
 	"data_used":      "has already used a part of this signal's data that yours would change, so keep that part as it is",
 	"unknown_signal": "has no step that waits for a signal with this name",
 	"second_signal":  "has this signal already",
-	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
+	"compensated":    "is a rerun, and an earlier run has undone a signal with the same data",
 	repeated:         "has taken a signal with the same data already, or another run of its chain has",
 	hasKeptRerun:     "can't go forward, since a rerun that keeps what is done has taken over its remaining steps: end the run",
 	rerunIsPending:   "has a rerun that is about to start and keeps its steps: undo nothing by hand, or first discard the rerun's ticket",

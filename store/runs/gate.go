@@ -176,7 +176,7 @@ func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) 
 	reason := outbox.NewReason("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	switch {
 	case gate.Held:
-		reason = outbox.NewReason("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
+		reason = outbox.NewReason("its run needs attention: continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
 	case gate.PayloadIsStale && !gate.Stopped:
 		reason = outbox.NewReason("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
 		if err := tx.sql.Do(sqlRunIsDue, ticket); err != nil {

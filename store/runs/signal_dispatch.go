@@ -306,11 +306,11 @@ const compensatedBefore workflow.Untaken = "compensated"
 var untakenReasons = map[workflow.Untaken]outbox.Reason{
 	workflow.UntakenUnknown:   outbox.NewReason("no step of its run waits for a signal with this name", outbox.CauseUntaken, "kind", "unknown_signal"),
 	workflow.UntakenSecond:    outbox.NewReason("its step has a signal already: if this is a second payment, refund it yourself, and then discard this ticket", outbox.CauseUntaken, "kind", "second_signal"),
-	workflow.UntakenLate:      outbox.NewReason("its run does not wait for it any more, and no undo compensates it", outbox.CauseUntaken, "kind", "late_signal"),
+	workflow.UntakenLate:      outbox.NewReason("its run does not wait for it any more, and nothing undoes it", outbox.CauseUntaken, "kind", "late_signal"),
 	workflow.UntakenNoPayload: outbox.NewReason("its run is rolled back, and the payload of its step's undo can't be built", outbox.CauseUntaken, "kind", "no_undo_payload"),
 	workflow.UntakenTooFar:    outbox.NewReason("its run has ended or passed its pivot, and can't be cancelled", outbox.CauseUntaken, "kind", "too_far"),
 	tooMany:                   outbox.NewReason("its run has more early signals than a workflow can have steps", outbox.CauseUntaken, "kind", "too_many"),
-	compensatedBefore: outbox.NewReason("before the rerun, an undo has compensated a signal with the same data: if this is its repeat, discard this ticket",
+	compensatedBefore: outbox.NewReason("before the rerun, an earlier run has undone a signal with the same data: if this is its repeat, discard this ticket",
 		outbox.CauseUntaken, "kind", "compensated"),
 }
 

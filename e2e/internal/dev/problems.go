@@ -104,7 +104,7 @@ func (p *problemSearch) checkRuns() error {
 		if err != nil {
 			return err
 		}
-		p.add(waitingRun, r.Key, "the run of "+r.Workflow+" waits for an operator: "+why)
+		p.add(waitingRun, r.Key, "the run of "+r.Workflow+" needs attention: "+why)
 	}
 	return nil
 }

@@ -145,7 +145,7 @@ func (d *drill) copy(ctx context.Context) error {
 		return fmt.Errorf("an invariant does not hold in this file before anything was done to the copy: `comanda doctor` says which; the query was\n%s", before.Broken[0])
 	}
 	if !d.JSON {
-		fmt.Fprintf(d.Stdout, "drill on a private copy of %s (%s, %s), in the lab: no target can be reached\n", d.DB, size(d.r.Bytes), d.r.Filesystem)
+		fmt.Fprintf(d.Stdout, "drill on a private copy of %s (%s, %s), in the lab: no service can be reached\n", d.DB, size(d.r.Bytes), d.r.Filesystem)
 	}
 	return nil
 }

@@ -45,12 +45,12 @@ func (s Summary) names(steps []Step) (names []string) {
 }
 
 var labels = map[Outcome]string{
-	PivotDone:    "nothing is compensated in a run that is past its pivot",
-	PivotOpen:    "nothing is compensated in a run whose pivot turns out done",
-	Undone:       "to be compensated",
-	UndoneIfDone: "to be compensated if done",
-	Stays:        "done, and not compensated",
-	StaysIfDone:  "perhaps done, and can't be compensated",
+	PivotDone:    "nothing is undone in a run that is past its pivot",
+	PivotOpen:    "nothing is undone in a run whose pivot turns out done",
+	Undone:       "to be undone",
+	UndoneIfDone: "to be undone if done",
+	Stays:        "done, and not undone",
+	StaysIfDone:  "perhaps done, and can't be undone",
 	Withdrawn:    "will never be sent",
 }
 

@@ -154,7 +154,7 @@ func (a Action) says(r Report) string {
 	case n == 0 && len(r.LeftOut) > 0:
 		return "this refreshes no run"
 	case n == 0 && a.Do == runs.RunDismiss && len(r.Refused) == 0:
-		return "this does nothing: no run that matches has ended with steps that need a person"
+		return "this does nothing: no run that matches has ended with steps that need attention"
 	case n == 0 && a.Branched && len(r.Refused) == 0:
 		return "this does nothing: no run that matches may have taken another branch"
 	case n == 0 && a.Restored && len(r.Refused) == 0:
@@ -179,7 +179,7 @@ func (a Action) says(r Report) string {
 	case a.Do == runs.RunContinue:
 		return continuesText(r.Runs)
 	case a.Do == runs.RunEnd:
-		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is compensated"
+		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is undone"
 	case a.Do == runs.RunDismiss:
 		return "this dismisses " + countRuns(n) + ", and sends nothing"
 	case a.Do == runs.RunSignal:
@@ -205,10 +205,10 @@ func continuesText(runs []One) string {
 	add(workflow.WaitsRestored, "this continues %s; unfinished steps count as perhaps sent")
 	add("", "this continues the whole tree of %s; unfinished steps count as perhaps sent")
 	add(workflow.WaitsChild, "this repeats the steps in doubt below %s under their keys, if their services still remember those")
-	add(workflow.WaitsChildFailed, "this lets %s count a child as not happened; what that child has left done is not compensated")
+	add(workflow.WaitsChildFailed, "this lets %s count a child as not happened; what that child has left done is not undone")
 	add(workflow.WaitsInDoubt, "this repeats the steps in doubt of %s under their keys, if their services still remember those")
 	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step that can't be undone stays done")
-	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
+	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or undone are not sent again")
 	add(workflow.WaitsMemory, "this plans %s again, with the memory that the process has now")
 	add(workflow.WaitsLostRow, "this continues %s, and takes the step that lacks its row as done, so a rollback would undo it")
 	add(workflow.WaitsDefinition, "this continues %s with the definition under which the rerun was confirmed")

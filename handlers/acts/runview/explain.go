@@ -81,7 +81,7 @@ func (r Run) whyUncompensated() string {
 	default:
 		why = "step " + r.WaitsStep + " has happened in spite of the cancellation"
 	}
-	return "; it needs a person, because " + why + "; these steps stay done: " + strings.Join(r.StaysDone, ", ")
+	return "; it needs attention, because " + why + "; these steps stay done: " + strings.Join(r.StaysDone, ", ")
 }
 
 // MisfitAdvice tells an operator what to do with a run that a refresh leaves as it is.
@@ -101,10 +101,10 @@ func (r Run) notes() (text string) {
 		text += fmt.Sprintf("; it has an old definition, and `comanda runs refresh %d` gives it today's", r.ID)
 	}
 	if r.undoneSteps != "" {
-		text += "; compensated already: " + r.undoneSteps
+		text += "; undone already: " + r.undoneSteps
 	}
 	if len(r.story.DeadSignals) > 0 {
-		text += fmt.Sprintf("; ticket %d is a signal that no step takes, and needs a person", r.story.DeadSignals[0])
+		text += fmt.Sprintf("; ticket %d is a signal that no step takes, and needs attention", r.story.DeadSignals[0])
 	}
 	if DeadlineEndsWait(r.story) {
 		text += "; its deadline still applies, and rolls it back at " + instant(r.DeadlineAt)
@@ -131,7 +131,7 @@ func (r Run) ending() string {
 		return "the run has completed"
 	case workflow.Failed:
 		if r.CancelledBy != "" {
-			return "nothing is compensated, since a lost database may have rolled the run back, or completed it and sent the undo of its parent's step"
+			return "nothing is undone, since a lost database may have rolled the run back, or completed it and sent the undo of its parent's step"
 		}
 		if r.Cancelled {
 			return "the run has failed, since a person has ended it as it stood"
@@ -182,9 +182,9 @@ func (r Run) waitForOtherRun(other runs.Run) (cause, advice string) {
 	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}
 	switch {
 	case r.WaitsFor == workflow.WaitsChild:
-		return fmt.Sprintf("for %s, where %s needs a person (%s)", r.name(ref), name, cmp.Or(string(other.WaitsFor), "answered just now")), show
+		return fmt.Sprintf("for %s, where %s needs attention (%s)", r.name(ref), name, cmp.Or(string(other.WaitsFor), "answered just now")), show
 	case r.WaitsFor == workflow.WaitsChildFailed:
-		cause = fmt.Sprintf("for a person: %s is %s, which has ended as %s", r.name(ref), name, other.State)
+		cause = fmt.Sprintf("for attention: %s is %s, which has ended as %s", r.name(ref), name, other.State)
 		advice = fmt.Sprintf("%s says what it has left done. To do the rest, `comanda runs end %d` and then `comanda runs rerun %[2]d`. "+
 			"Or finish it by hand, then %s counts it as done. `comanda runs continue %[2]d` counts the step as not happened, "+
 			"and the child's work stays done", show, r.ID, r.supplyCommand(ref))
@@ -194,7 +194,7 @@ func (r Run) waitForOtherRun(other runs.Run) (cause, advice string) {
 	case other.Workflow == r.Workflow:
 		return fmt.Sprintf("in the queue behind %s, which holds its aggregate", name), show
 	}
-	return fmt.Sprintf("with its ancestor, %s, which needs a person after a restore or a failover", name), show
+	return fmt.Sprintf("with its ancestor, %s, which needs attention after a restore or a failover", name), show
 }
 
 func (r Run) supplyCommand(ref workflow.Ref) string {
@@ -362,7 +362,7 @@ func explainPending(tx *outbox.Tx, t outbox.Ticket) (summary, advice string, err
 		note, err := cancellationNote(tx, runs.Run{Key: t.Key})
 		return fmt.Sprintf("the run has not started yet: it waits for ticket %d, %s%s", t.ID, clause, note), advice, err
 	case outbox.StatusReview, outbox.StatusDead:
-		summary = fmt.Sprintf("the run has not started, and ticket %d waits for a person: %s", t.ID, t.Detail)
+		summary = fmt.Sprintf("the run has not started, and ticket %d needs attention: %s", t.ID, t.Detail)
 	default:
 		summary = fmt.Sprintf("the run never starts: ticket %d is %s", t.ID, t.Status)
 	}

@@ -47,7 +47,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 		}
 		advice = r.retryOrDiscard(ref)
 	case workflow.WaitsRefused:
-		cause = step + " was refused"
+		cause = step + " was rejected"
 		advice = r.retryOrDiscard(ref)
 		if r.OldDefinition {
 			advice += ". Without a refresh, a retry sends the old payload"
@@ -103,7 +103,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 		}
 	case workflow.WaitsLatePivot:
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
-		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
+		advice = fmt.Sprintf("redo by hand what was withdrawn or undone, then `comanda runs continue %d` goes forward with the remaining steps; "+
 			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
 		if !slices.Contains(r.story.Offers, runs.RunContinue) {
 			advice = fmt.Sprintf("a rerun has taken over its remaining steps, so end it by `comanda runs end %d`, and see to the rerun", r.ID)
@@ -133,7 +133,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 	default:
 		cause = string(r.WaitsFor)
 	}
-	return "for a person: " + cause, advice
+	return "for attention: " + cause, advice
 }
 
 // withAdviceToRepeat puts a retry first for a response that was not understood, since that gets the step's result too.

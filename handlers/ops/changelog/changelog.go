@@ -1,4 +1,5 @@
-// Package changelog tells an installation which steps of the manual's upgrade pages it needs, for `comanda upgrade --check`.
+// Package changelog tells an installation which steps of the manual's upgrade pages it needs, for `comanda upgrade --check`
+// and for the first start after an upgrade.
 //
 // A step has two halves with one name. Its words are a row in upgrading.md or reference-upgrades.md, and its rule is an entry in
 // steps.go. TestEveryRowHasItsRule fails if one half is missing.

@@ -50,7 +50,7 @@ var metrics = []struct {
 	{"outbox_pending_at_target", "Pending and processing tickets that the target has accepted and not finished.", []string{"target"}},
 	{"outbox_tickets_created_total", "Tickets put on the rail since the file was made.", nil},
 	{"runs", "Runs that are not pruned, by workflow and state.", []string{"workflow", "state"}},
-	{"runs_waiting", "Runs that wait for a person, by workflow and cause.", []string{"workflow", "cause"}},
+	{"runs_waiting", "Runs that need attention, by workflow and cause.", []string{"workflow", "cause"}},
 	{"runs_oldest_unfinished_seconds", "Age of a workflow's oldest unfinished run; 0 when there is none.", []string{"workflow"}},
 	{"runs_old_definition", "Unfinished runs whose workflow has changed since their start or their last refresh, by workflow.", []string{"workflow"}},
 	{"runs_queued", "Runs that wait for their turn under max-runs or exclusive, by workflow.", []string{"workflow"}},

@@ -148,7 +148,7 @@ func railLine(tx *outbox.Tx) ([]string, error) {
 	}
 	words := []string{waitingLine(counts.Waiting(), oldest)}
 	if accepted > 0 {
-		words = append(words, fmt.Sprintf("%d pending at the target", accepted))
+		words = append(words, fmt.Sprintf("%d pending at the service", accepted))
 	}
 	if n := counts.Dead + counts.Review; n > 0 {
 		words = append(words, fmt.Sprintf("%s for a person", tickets(n)))

@@ -45,7 +45,7 @@ func (s *Service) listRuns(c echo.Context) error {
 	waiting := l.values.Get("waiting")
 	filter.Waiting = waiting == "1" || waiting == "true"
 	if l.values.Has("waiting") && !filter.Waiting {
-		return problem.BadRequest("waiting must be 1, for the runs that need a person; without it all are listed")
+		return problem.BadRequest("waiting must be 1, for the runs that need attention; without it all are listed")
 	}
 	f, err := filter.ForStore(s.DB.Now().UTC())
 	if err != nil {

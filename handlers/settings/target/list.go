@@ -56,7 +56,7 @@ func (d *Dialect) page(address, formula string, o outbox.Outgoing, next string) 
 	case next[0] == '&':
 		l.URL += "?" + next[1:]
 	default:
-		err = errors.New("next is no address at this target: let it begin with / or with &")
+		err = errors.New("next is no address at this service: let it begin with / or with &")
 	}
 	return l, err
 }

@@ -19,9 +19,9 @@ func TestPagesOfAList(t *testing.T) {
 		{"/r?p={payment}", "", "&page=2", "GET http://127.0.0.1/r?p=P+1&page=2 "},
 		{"/r", "", "/r/7", "GET http://127.0.0.1/r/7 "},
 		{"", "{next, payment: .refs.payment}", "c2", `POST http://127.0.0.1/refunds {"next":"c2","payment":"P 1"}`},
-		{"/r", "", "http://127.0.0.1:2/r", "no address at this target"},
-		{"/r", "", ":2/r", "no address at this target"},
-		{"/r", "", "/r/../keys", "no address at this target"},
+		{"/r", "", "http://127.0.0.1:2/r", "no address at this service"},
+		{"/r", "", ":2/r", "no address at this service"},
+		{"/r", "", "/r/../keys", "no address at this service"},
 		{"/r/{capture}", "", "", "needs {capture}"},
 	} {
 		d, err := New([]Config{{ListURL: c.address, List: c.body, Listed: "{}"}}, 0, "http://127.0.0.1/refunds", "")

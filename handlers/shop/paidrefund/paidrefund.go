@@ -51,7 +51,7 @@ func Keys(rules []Rule) (keys []string) {
 func (r Rule) String() string {
 	says := "PAID orders above the customer's credit limit are refunded"
 	if r.Holds {
-		return says + "; the refund of a customer without a limit waits for a person"
+		return says + "; the refund of a customer without a limit needs attention"
 	}
 	if r.Unknown == "refund" {
 		says = "PAID orders above the customer's credit limit, or of a customer without a limit, are refunded"

@@ -53,7 +53,7 @@ func (h *hearing) decide(ctx context.Context) (Outcome, error) {
 	}
 	// Most causes for asking a person are facts of that day, which no setting changes.
 	if then := h.story.Order; then.CreditSource == triage.SourcePerson && (decision == Held || !h.heldBySetting()) {
-		decision, why = then.Decision, "it would be left to a person again"
+		decision, why = then.Decision, "it would need attention again"
 	}
 	if err != nil || decision == Held {
 		return undecided(Held, why), err

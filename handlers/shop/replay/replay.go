@@ -182,7 +182,7 @@ func whyThen(o shop.Order) string {
 var (
 	wasDone = map[string]string{triage.Refund: "it was refunded", triage.Inventory: "its goods were reserved", Declined: "it was declined"}
 	wouldDo = map[string]string{triage.Refund: "it would be refunded", triage.Inventory: "its goods would be reserved",
-		Declined: "it would be declined", Held: "it would wait for a person", None: "nothing would be decided"}
+		Declined: "it would be declined", Held: "it would need attention", None: "nothing would be decided"}
 )
 
 func differences(then, now Outcome) []string {

@@ -154,7 +154,7 @@ func (c Config) checkAtOnce(all *problems) {
 		all.add("copies-nothing", "leave it out: orders in comanda's own format tell of no refunds")
 	}
 	if c.Unknown == "review" {
-		all.add("unknown", "write refund or accept: orders in comanda's own format are decided as they come, and none can wait for a person")
+		all.add("unknown", "write refund or accept: orders in comanda's own format are decided as they come, and none can need attention")
 	}
 }
 

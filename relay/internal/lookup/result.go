@@ -183,10 +183,10 @@ func applyFound(tx *outbox.Tx, j *job.Job, result string) (job.End, error) {
 func (f *Finder) applyUnclear(tx *outbox.Tx, j *job.Job, past outbox.Past, a job.LookupResult) (job.End, error) {
 	if a.GraceLeft > 0 && f.Target.Rules.MayBeAtWork(past) {
 		pace := outbox.Pace{Least: f.Target.Remote.RetryBase, Most: a.GraceLeft}
-		reason := rules.FollowedBy(outbox.NewReason("the target may still be working on it, and is asked again; ", outbox.CauseWaits, "kind", "at_work"), a.Reason())
+		reason := rules.FollowedBy(outbox.NewReason("the service may still be working on it, and is asked again; ", outbox.CauseWaits, "kind", "at_work"), a.Reason())
 		return job.RequeueIn(tx, j, claims.OutcomeRetried, outbox.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1}.For(reason))
 	}
-	reason := rules.FollowedBy(outbox.NewReason("the target was asked whether it happened and did not say: ", outbox.CauseUnknown, "kind", "not_said"), a.Reason())
+	reason := rules.FollowedBy(outbox.NewReason("the service was asked whether it happened and did not say: ", outbox.CauseUnknown, "kind", "not_said"), a.Reason())
 	sendWasAnswered := past.LastStatus != 0
 	if sendWasAnswered && !past.Accepted {
 		reason.Detail += ". It had answered " + past.LastAnswer
@@ -207,14 +207,14 @@ func quotedAnswer(past outbox.Past) string {
 // applyAbsent settles a ticket that the target does not know, and that may not be sent anew all the same.
 func applyAbsent(tx *outbox.Tx, j *job.Job, past outbox.Past, a job.LookupResult) (job.End, error) {
 	if a.GraceLeft > 0 {
-		reason := outbox.NewReason("the target does not know it yet; asked again after the grace", outbox.CauseWaits, "kind", "grace")
+		reason := outbox.NewReason("the service does not know it yet; asked again after the grace", outbox.CauseWaits, "kind", "grace")
 		again := outbox.Requeue{WaitMS: a.GraceLeft.Milliseconds() + 1}.For(reason)
 		return job.RequeueIn(tx, j, claims.OutcomeRetried, again)
 	}
 	if past.MadeBefore {
 		return job.ParkIn(tx, j, rules.MadeBefore(a.Reason()))
 	}
-	return job.ParkIn(tx, j, outbox.NewReason("it was sent again and again, and the target does not know it: ask there why", outbox.CauseNeverArrives))
+	return job.ParkIn(tx, j, outbox.NewReason("it was sent again and again, and the service does not know it: ask there why", outbox.CauseNeverArrives))
 }
 
 // applyFailedLookup settles a ticket whose target could not be asked, though the fault is not known to be the target's.
@@ -226,7 +226,7 @@ func (f *Finder) applyFailedLookup(tx *outbox.Tx, j *job.Job, a job.LookupResult
 	}
 	budget := int64(max(leastLookupBudget, f.Target.Remote.RetryBudget))
 	if j.Ticket.Lookups+again.Lookups >= budget {
-		detail := fmt.Sprintf("could not ask the target %d times whether it happened: a retry asks it again; last: %s", budget, a.Detail)
+		detail := fmt.Sprintf("could not ask the service %d times whether it happened: a retry asks it again; last: %s", budget, a.Detail)
 		return job.ParkIn(tx, j, outbox.NewReason(detail, outbox.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(budget)).Quoting(a.Reason()))
 	}
 	return job.RequeueIn(tx, j, claims.OutcomeRetried, again)

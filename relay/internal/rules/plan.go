@@ -83,7 +83,7 @@ func (r Remote) Plan(t outbox.Ticket, p outbox.Past, budget int64) Action {
 	case p.MadeBefore:
 		return ParkFor(MadeBefore(t.Reason()))
 	case p.LastReplayed:
-		detail := "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail
+		detail := "the service repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail
 		return ParkFor(outbox.NewReason(detail, outbox.CauseUnknown, "kind", "stored_failure").Quoting(t.Reason()))
 	case p.Age == outbox.AgeAwaitsClock && r.KeyTTL > 0:
 		const detail = "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"
@@ -113,7 +113,7 @@ func Unclear(answer outbox.Reason) outbox.Reason {
 
 // MadeBefore is the reason of a ticket whose target says that its effect exists already.
 func MadeBefore(last outbox.Reason) outbox.Reason {
-	detail := "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + last.Detail
+	detail := "the service says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + last.Detail
 	return outbox.NewReason(detail, outbox.CauseMadeBefore).Quoting(last)
 }
 
@@ -123,20 +123,20 @@ func (r Remote) parkReason(t outbox.Ticket, budget int64) outbox.Reason {
 	case r.KeyTTL == 0:
 		return r.noKeysReason(t, t.Reason())
 	case t.Failures >= budget:
-		detail := fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
+		detail := fmt.Sprintf("gave up after %d answers that tell nothing: ask the service whether it happened", t.Failures)
 		return WithLast(outbox.NewReason(detail, outbox.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures)), t.Reason())
 	}
-	const detail = "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
+	const detail = "it is not known whether it happened, and by now the service may have forgotten the key: ask it before it is sent again"
 	return WithLast(outbox.NewReason(detail, outbox.CauseUnknown, "kind", "key_forgotten"), t.Reason())
 }
 
 // noKeysReason is the reason of a send in doubt at a target without a key-ttl. Where the settings are only silent, it says what to add.
 func (r Remote) noKeysReason(t outbox.Ticket, last outbox.Reason) outbox.Reason {
 	if !r.LacksKeyTTL() {
-		const detail = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
+		const detail = "it is not known whether it happened, and the service honours no keys: ask it before it is sent again"
 		return WithLast(outbox.NewReason(detail, outbox.CauseUnknown, "kind", "no_keys"), last)
 	}
-	detail := "It may have happened: ask the target, then use `comanda tickets resolve`. " +
+	detail := "It may have happened: ask the service, then use `comanda tickets resolve`. " +
 		"For later sends, set " + r.KeyTTLSetting + " if it keeps keys that long"
 	if last.Detail != "" {
 		detail = last.Detail + ". " + detail

@@ -36,7 +36,7 @@ func (r Remote) CanBeAsked() bool { return r.CanLookup || r.CanList }
 const KeyBudget = 5
 
 // NotSentAgain begins the sentence for a ticket that is held back, and has an unknown send. The reason follows.
-const NotSentAgain = "it may have gone out, so ask the target whether it happened. It is not sent again, since "
+const NotSentAgain = "it may have gone out, so ask the service whether it happened. It is not sent again, since "
 
 // Undecodable is the reason of a ticket whose payload was refused, or whose request could not be built.
 func Undecodable(complaint string) outbox.Reason {

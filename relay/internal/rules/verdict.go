@@ -104,7 +104,7 @@ func (r Remote) notTaken(v Verdict, t outbox.Ticket, p outbox.Past) Verdict {
 	if !budgetSpent || p.Unknown > 0 {
 		return v
 	}
-	detail := fmt.Sprintf("the target takes other tickets, and has not taken this one in %d tries: ", failures)
+	detail := fmt.Sprintf("the service takes other tickets, and has not taken this one in %d tries: ", failures)
 	return v.parked(FollowedBy(outbox.NewReason(detail, outbox.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.Reason()))
 }
 
@@ -122,13 +122,13 @@ func (r Remote) withinBudget(v Verdict, t outbox.Ticket, p outbox.Past) Verdict 
 func (r Remote) turnedAway(v Verdict, reply outbox.Reply, blame outbox.Blame) Verdict {
 	switch {
 	case reply.OwnPlace && outbox.IsOwnEffect(r.Name):
-		const detail = "the target does not know what the address names: check it there, and the target's url: "
+		const detail = "the service does not know what the address names: check it there, and the effect's url: "
 		return v.parked(FollowedBy(outbox.NewReason(detail, outbox.CauseNoPlace, "kind", "own_effect"), reply.Reason()))
 	case reply.OwnPlace:
-		const detail = "the target does not know the payment or article in the address: check the order there, and the target's url: "
+		const detail = "the service does not know the payment or article in the address: check the order there, and the effect's url: "
 		return v.parked(FollowedBy(outbox.NewReason(detail, outbox.CauseNoPlace, "kind", "order"), reply.Reason()))
 	case blame.ToPerson:
-		return v.parked(FollowedBy(outbox.NewReason("the target takes other tickets and refuses this one: ", outbox.CauseRefusedAlone), reply.Reason()))
+		return v.parked(FollowedBy(outbox.NewReason("the service takes other tickets and rejects this one: ", outbox.CauseRefusedAlone), reply.Reason()))
 	}
 	return v
 }
@@ -143,7 +143,7 @@ func (v Verdict) parked(reason outbox.Reason) Verdict {
 
 // HasFailed is the reason of a ticket whose target says that its effect has failed.
 func HasFailed(answer outbox.Reason) outbox.Reason {
-	return outbox.NewReason("it has failed at the target ("+answer.Detail+"): "+outbox.AdviceAfterFailure, outbox.CauseFailed).Quoting(answer)
+	return outbox.NewReason("it has failed at the service ("+answer.Detail+"): "+outbox.AdviceAfterFailure, outbox.CauseFailed).Quoting(answer)
 }
 
 // inLightOf corrects the evidence of a reply by the ticket's earlier sends.
@@ -160,7 +160,7 @@ func (r Remote) inLightOf(p outbox.Past, reply outbox.Reply) outbox.Reply {
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
 		reply.Evidence = outbox.Doubtful
 		reply.Final = true
-		const detail = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered "
+		const detail = "the service knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered "
 		return reply.Saying(FollowedBy(outbox.NewReason(detail, outbox.CauseAnswered, "kind", "key_known"), reply.Reason()))
 	case refusal && p.Unknown > 0 && !r.rejectionEndsDoubt(p, reply):
 		reply.Evidence = outbox.Unknown

@@ -105,7 +105,7 @@ func (w *Writer) compareAtLast() {
 	}
 	if _, err := w.Others(ctx); err != nil {
 		w.server.config.Log.Warn("this process stops before it could compare its acknowledged orders with the database. If an asynchronous standby takes over, "+
-			"give the check to `comanda sql` before any comanda starts: 0 means that commits are missing, so ask the targets what they did, then have the senders repeat their orders",
+			"give the check to `comanda sql` before any comanda starts: 0 means that commits are missing, so ask the services what they did, then have the senders repeat their orders",
 			"check", "SELECT "+strings.Join(checks, " * "), "error", err)
 		return
 	}

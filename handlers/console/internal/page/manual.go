@@ -72,7 +72,7 @@ var HelpSections = map[string]string{
 
 	"runs":          "workflows#read-a-run",
 	"runs_restored": "failover#runs",
-	"run":           "workflows#when-a-run-waits-for-a-person",
+	"run":           "workflows#when-a-run-needs-attention",
 	"run_step":      "workflows#read-a-run",
 	"run_cancel":    "workflows#failure-and-compensation",
 	"run_refresh":   "change",
@@ -110,8 +110,8 @@ var HelpSections = map[string]string{
 	"sources":       "connect",
 	"deliveries":    "attention#when-a-message-was-set-aside",
 	"delivery":      "attention#when-a-message-was-set-aside",
-	"waiting":       "attention#orders-that-wait-for-a-person",
-	"choose":        "attention#orders-that-wait-for-a-person",
+	"waiting":       "attention#orders-that-need-attention",
+	"choose":        "attention#orders-that-need-attention",
 }
 
 // OutboxHelpSections take the place of those of helpSections in an outbox without a shop.

@@ -20,7 +20,7 @@ class Run(TypedDict, total=False):
     idempotency_key: str
     state: str  # running, rolling_back, completed, failed, rolled_back or cancelled
     summary: str
-    waits_for: str  # why it needs an operator, or ""
+    waits_for: str  # why it needs attention, or ""
     failed_step: str
     output: Any
     error: dict[str, Any]

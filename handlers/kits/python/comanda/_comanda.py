@@ -104,7 +104,7 @@ class Comanda:
     def wait_for_run(self, run: str, *, timeout: float = 30) -> Run:
         """Returns a run once it has ended, in whatever state. Call it after your commit.
 
-        Raises WaitError if the seconds are over first, or the run waits for an operator.
+        Raises WaitError if the seconds are over first, or the run needs attention.
         """
         return wait_for(self.url, self.token, run, None, timeout)
 
