@@ -12,7 +12,7 @@ import (
 var (
 	errKeyAge = translate.Errorf("a send in doubt is repeated however old its key is")
 	errLookup = translate.Errorf("a send in doubt is repeated, and never looked up")
-	errAny2xx = translate.Errorf("any 2xx response is done, whatever its body")
+	errAny2xx = translate.Errorf("a 2xx response is done at once, unless it is a rejection")
 	errFinal  = translate.Errorf("a rejection is final, whatever came before it")
 )
 
