@@ -53,7 +53,7 @@ func TestWrongDeliveryIsRefused(t *testing.T) {
 		atLeastOnce + `lookup = "{}"`:             beside + "lookup in line 4",
 		atLeastOnce + `follow-url = "/x"`:         beside + "follow-url in line 4",
 		atLeastOnce + `found = '"done"'`:          beside + "found in line 4",
-		atLeastOnce + `answer = '"done"'`:         beside + "answer in line 4, since any 2xx",
+		atLeastOnce + `answer = '"done"'`:         beside + "answer in line 4, since a 2xx",
 		atLeastOnce + `accept = "json"`:           beside + `accept = "json" in line 4`,
 		atLeastOnce + `on-202 = "pending"`:        beside + `on-202 = "pending" in line 4`,
 		atLeastOnce + `pending-for = "1h"`:        beside + "pending-for in line 4",
