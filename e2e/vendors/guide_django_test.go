@@ -62,7 +62,7 @@ func openDjangoShop(t *testing.T, workers int, changes ...string) *djangoShop {
 	s.writeProject()
 	s.startGunicorn(workers)
 	callback := serveUntilCleanup(t, http.HandlerFunc(s.passCallback))
-	s.configure(strings.Join(pageBlocks(t, "toml"), "\n"), append(changes, "http://127.0.0.1:8000", callback)...)
+	s.configure(strings.Join(pageBlocks(t, "toml")[:3], "\n"), append(changes, "http://127.0.0.1:8000", callback)...) // the fourth block is for a kit
 	return s
 }
 

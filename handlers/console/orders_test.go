@@ -43,7 +43,7 @@ func TestDayAndItsDownloads(t *testing.T) {
 		UPDATE returns SET created_at = %[1]d; UPDATE events SET source = '=1+1'`,
 		time.Date(2024, 3, 1, 5, 59, 0, 0, time.UTC).UnixMilli()))
 	const day = "/day?date=2024-02-29"
-	s.get(day).wants(200, "SoldMXN 4,308.00 2 orders", "Need youMXN 2,154.00 1 refund", "23:00: MXN 4,308.00", ">18:00</text>", "from=2024-02-29&to=2024-02-29&state=needs_you")
+	s.get(day).wants(200, "SoldMXN 4,308.00 2 orders", "Need attentionMXN 2,154.00 1 refund", "23:00: MXN 4,308.00", ">18:00</text>", "from=2024-02-29&to=2024-02-29&state=needs_you")
 	s.get("/day?date=2024-03-01").wants(200, "No sales", "earlier days are still open: MXN 2,154.00 waiting")
 	s.lang = "es"
 	s.get(day+"&span=week").wants(200, "Semana del 26/02/2024 al 03/03/2024")

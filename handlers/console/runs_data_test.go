@@ -2,6 +2,7 @@ package console
 
 import (
 	"errors"
+	"fmt"
 	"net/url"
 	"testing"
 
@@ -88,7 +89,7 @@ func TestBlockedUndoIsToldWithItsWayOut(t *testing.T) {
 	f := newFlows(t, inLine("order", chargeStep, confirmStep))
 	run := f.start("order", "{}", "1")
 	f.succeed("card.charge", "{}")
-	f.says(run+"/cancel", "If a service refuses an undo").press(run + "/act").wants(200)
+	f.says(run+"/cancel", "If a service rejects an undo").press(run + "/act").wants(200)
 	f.plan()
 	blocked := func(kind string) outbox.Reason {
 		return outbox.NewReason("refund pi_1 first", outbox.CauseBlocked, "kind", kind)
@@ -109,4 +110,56 @@ func TestBlockedUndoIsToldWithItsWayOut(t *testing.T) {
 	})
 	f.plan()
 	f.says("/attention", "and then retry", `value="retry"`).hasBadge("1")
+}
+
+// paidInPart has a run whose signal lacks a member. An operator has sent it by the API, which takes such data.
+func paidInPart(t *testing.T) (f flows, run string) {
+	ship := mailStep
+	ship.Payload = "{zip: .steps.confirm.zip}"
+	d := inLine("parcel", confirmStep, ship)
+	d.Again = "{}"
+	f = newFlows(t, d)
+	run = f.start("parcel", "{}", "1")
+	f.signalAsOperator(1, `{"id":"pay_1"}`)
+	return f, run
+}
+
+func (f flows) signalAsOperator(run int64, data string) {
+	f.Helper()
+	f.update(func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(run, runs.RunAction{Do: runs.RunSignal, Signal: "confirm", Result: data, Who: "test"})
+		return err
+	})
+	f.plan()
+}
+
+func TestWebhookRepeatsReplacedData(t *testing.T) {
+	t.Parallel()
+	f, run := paidInPart(t)
+	f.submit(run+"/supply", url.Values{"step": {"confirm"}, "result": {`{"id":"pay_1","zip":"1"}`}}).wants(200, "The result is stored.")
+	f.plan()
+	f.update(func(tx *outbox.Tx) error {
+		payload := `{"run":"parcel:1","signal":"confirm","data":{"id":"pay_1","zip":"1"}}`
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "1", EffectType: "comanda.signal", Payload: payload, Key: "webhook:1"})
+		return err
+	})
+	f.dispatchPending()
+	f.says(run).hasBadge("0") // it is no second payment
+}
+
+func TestSupplyTakesNoPaymentOfAnEarlierRun(t *testing.T) {
+	t.Parallel()
+	f, run := paidInPart(t)
+	whole := url.Values{"step": {"confirm"}, "result": {`{"id":"pay_1","zip":"1"}`}}
+	f.submit(run+"/supply", whole).wants(200, "The result is stored.")
+	f.plan()
+	f.succeed("mail.send", "{}")
+	f.plan()
+	var next int64
+	f.update(func(tx *outbox.Tx) error {
+		_, err := outbox.SQL(tx).Find(`SELECT max(id) FROM runs`, nil, &next)
+		return err
+	})
+	f.signalAsOperator(next, `{"id":"pay_2"}`)
+	f.submit(fmt.Sprint("/runs/", next, "/supply"), whole).wants(422, "has already taken a signal with the same data")
 }

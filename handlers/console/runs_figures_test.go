@@ -24,6 +24,11 @@ func awaitsApproval(deadline, timeout string) workflow.Definition {
 func (f flows) dispatch(effect, payload string) int64 {
 	f.Helper()
 	f.add(effect, payload, "by-hand")
+	return f.dispatchPending()
+}
+
+func (f flows) dispatchPending() int64 {
+	f.Helper()
 	claim, err := f.db.Claim(f.Context(), outbox.ClaimRequest{Holder: f.holder.ID, Limit: 1, Lease: time.Hour, Scope: outbox.Signals()})
 	if err != nil || len(claim.Tickets) == 0 {
 		f.Fatalf("claim the signal: %d, %v", len(claim.Tickets), err)

@@ -413,3 +413,33 @@ func TestPreviewOfManyRunsNamesEveryStepThatStays(t *testing.T) {
 	f.succeed("pass.print", "{}")
 	f.says("/runs/matching?state=running&do=cancel", "order/reserve ×200", "Done, and can't be undone: rush/print.").lacks("not examined")
 }
+
+func TestPreviewNamesTheStepsOfAChainsNewestRun(t *testing.T) {
+	t.Parallel()
+	ticket, wait := printStep, confirmStep
+	ticket.When, wait.When = ".input.isSecond", ".input.isSecond"
+	d := inLine("order", reserveStep, ticket, wait)
+	d.Again = "{isSecond: true}"
+	f := newFlows(t, d)
+	f.start("order", `{"isSecond":false}`, "1")
+	f.succeed("seat.reserve", "{}")
+	f.plan()
+	f.succeed("seat.reserve", "{}")
+	f.succeed("pass.print", "{}")
+
+	preview, err := bulk(runs.RunCancel, []int64{1}, runview.Filter{}).Preview(t.Context(), f.db)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stays := preview.Compensation.Names(compensation.Stays); stays != "print" {
+		t.Errorf("the preview says that %q stays: %+v", stays, preview)
+	}
+}
+
+func TestMistypedFilterWidensNoCancellation(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, inLine("order", reserveStep))
+	f.start("order", "{}", "1")
+	f.get("/runs/matching?workflw=other&state=running&do=cancel").wants(400)
+	f.says("/runs/matching?workflow=order&state=running&do=cancel", "If a service rejects an undo")
+}

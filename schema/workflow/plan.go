@@ -320,10 +320,21 @@ func (p *planner) wait(w Wait) {
 		return
 	}
 	isFirstOwnCause := p.plan.Wait.Cause == WaitsChild && w.Cause != WaitsChild // a child's is listed under that child
-	outranksStall := p.plan.Wait.Cause == WaitsStalled && w.Cause != WaitsStalled && w.Cause != WaitsChild
-	if p.plan.Wait.Cause == "" || isFirstOwnCause || outranksStall {
+	outranks := w.Cause != WaitsChild && w.Cause.urgency() > p.plan.Wait.Cause.urgency()
+	if p.plan.Wait.Cause == "" || isFirstOwnCause || outranks {
 		p.plan.Wait = w
 	}
+}
+
+// urgency puts a cause that needs a decision before those that can end by themselves.
+func (c WaitCause) urgency() int {
+	switch c {
+	case WaitsStalled:
+		return 0
+	case WaitsBlocked:
+		return 1
+	}
+	return 2
 }
 
 func (p *planner) waitForTicket(t Ticket) {

@@ -158,17 +158,19 @@ func hasID(data []byte) bool {
 	return id != "" && id != "null" && id != `""`
 }
 
-// isSameSignal compares a signal with the payload of another's ticket.
-func isSameSignal(s form.Signal, payload string) bool {
+// isSameSignal compares a signal with the payload of another's ticket, and with the data that its step has now, which an operator may
+// have replaced.
+func isSameSignal(s form.Signal, payload, dataOfStep string) bool {
 	other, err := form.ReadSignal(form.TicketSignal, payload)
 	if err != nil { // it was erased or damaged
 		return false
 	}
-	return other.Name == s.Name && isSameJSON(other.Data, s.Data)
+	return other.Name == s.Name && (isSameJSON(other.Data, s.Data) || isSameJSON([]byte(dataOfStep), s.Data))
 }
 
 // The operators' signals with keys from $1 to $2 that are kept, taken or compensated, and have had no repeat.
-const sqlSignalsWithoutRepeat = `SELECT id, payload FROM outbox WHERE idempotency_key BETWEEN $1 AND $2
+const sqlSignalsWithoutRepeat = `SELECT id, payload, coalesce((SELECT result FROM run_steps WHERE ticket_id = outbox.id), '')
+	FROM outbox WHERE idempotency_key BETWEEN $1 AND $2
 	AND coalesce((SELECT 1 FROM run_steps WHERE ticket_id = outbox.id),
 		(SELECT 1 FROM run_signals WHERE ticket_id = outbox.id AND kept = 1 AND outbox.status IN ('pending', 'processing'))) IS NOT NULL
 	AND (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || outbox.id
@@ -207,7 +209,7 @@ func (tx *Tx) noteRepeat(original int64, repeat outbox.Ticket) error {
 }
 
 // The signals that were taken, kept or compensated by the run with the key $1, and by those with keys from $2 to $3.
-const sqlSignalsOfChain = `SELECT signal.id, signal.payload FROM outbox AS start
+const sqlSignalsOfChain = `SELECT signal.id, signal.payload, coalesce(run_steps.result, '') FROM outbox AS start
 	JOIN run_steps ON run_id = start.id JOIN outbox AS signal ON signal.id = coalesce(ticket_id, kept_ticket)
 	WHERE (start.idempotency_key = $1 OR start.idempotency_key BETWEEN $2 AND $3) AND signal.effect_type || '' = '` + form.TicketSignal + `'`
 
@@ -240,16 +242,16 @@ func (tx *Tx) chainHasTaken(r Run, s form.Signal) (bool, error) {
 	return false, nil
 }
 
-// sameSignals runs a query for the ids and payloads of tickets, and returns the ids of those that equal a signal.
+// sameSignals runs a query for the ids and payloads of tickets with their steps' data, and returns the ids of those that equal a signal.
 func (tx *Tx) sameSignals(s form.Signal, query string, args []any) (ids []int64, err error) {
 	err = tx.sql.Each(query, args, func(scan func(...any) error) error {
 		var id int64
-		var payload string
-		err := scan(&id, &payload)
+		var payload, dataOfStep string
+		err := scan(&id, &payload, &dataOfStep)
 		if err != nil {
 			return err
 		}
-		if isSameSignal(s, payload) {
+		if isSameSignal(s, payload, dataOfStep) {
 			ids = append(ids, id)
 		}
 		return nil

@@ -11,6 +11,7 @@ import (
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // An operator supplies a result that is missing, or replaces the data of a signal on which an expression has failed.
@@ -107,6 +108,23 @@ func (tx *Tx) checkUnused(r Run, a RunAction) error {
 	}
 	if user := compiled.UserOfData(a.Step, tickets, data, a.Result); user != "" {
 		return &RunConflict{Run: r.ID, State: r.State, Code: "data_used", Step: user}
+	}
+	return tx.checkNotTakenElsewhere(r, a)
+}
+
+// checkNotTakenElsewhere refuses the data that a signal by hand could not have either, such as that of a refunded payment.
+func (tx *Tx) checkNotTakenElsewhere(r Run, a RunAction) error {
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == a.Step })
+	refusal, err := tx.refusalOfData(r, form.Signal{Name: definition.Steps[i].Signal, Data: []byte(a.Result)})
+	if err != nil {
+		return err
+	}
+	if refusal != "" {
+		return &RunConflict{Run: r.ID, State: r.State, Code: refusal, Step: a.Step}
 	}
 	return nil
 }

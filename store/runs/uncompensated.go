@@ -88,7 +88,8 @@ const sqlAlertForChild = `UPDATE runs SET version = version + 1, waits_for = '` 
 	WHERE id = (SELECT child_id FROM run_steps WHERE ` + isTheStep + `) AND state || '' = 'failed' AND waits_for = ''
 		AND (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + isDoneStep + ` LIMIT 1) IS NOT NULL`
 
-const sqlAcknowledgePreviewed = sqlAcknowledge + ` AND coalesce(` + stepEndedAt + `, 0) <= CAST($2 AS BIGINT)`
+// A kept step has no ticket. A success whose ticket has not ended has no time yet, and may have come after the preview.
+const sqlAcknowledgePreviewed = sqlAcknowledge + ` AND (s.ticket_id IS NULL OR ` + stepEndedAt + ` <= CAST($2 AS BIGINT))`
 
 // markInBulk is markSeen for an act on several runs. The preview of a cancellation has named the steps that were done by then. A child
 // that has failed past its pivot has left the question to its parent, and must ask by itself if that was answered in bulk.

@@ -405,11 +405,13 @@ func (a Action) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 			return One{}, err
 		}
 	}
+	if a.Do == runs.RunCancel && after.ID != id { // it has gone to the newest run of a chain, whose steps the preview must name
+		one.ID, one.Key, one.State = after.ID, after.Key, string(workflow.Running)
+	}
 	if isPreview {
 		return one, nil
 	}
-	one.ID = after.ID // the act may have gone to the newest run of a chain
-	one.State = string(after.State)
+	one.ID, one.State = after.ID, string(after.State)
 	return one, nil
 }
 

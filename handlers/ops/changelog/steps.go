@@ -26,6 +26,7 @@ func from155f2836() []rule {
 			possible: when((*facts).refundsByLocalCredit)},
 		{name: "caught-up", before: before, possible: when((*facts).hasShop)},
 		{name: "credit-mode", before: before, possible: when(func(f *facts) bool { return f.usage.HasOrder && f.server.Credit.URL == "" })},
+		{name: "takings", before: before, possible: when(func(f *facts) bool { return f.usage.HasTill })},
 		{name: "app-db-copy", before: before, possible: when((*facts).hasAppDB)},
 		{name: "watermark", before: before, possible: when((*facts).onSQLite)},
 		{name: "connections", before: before, possible: when((*facts).onPostgres)},

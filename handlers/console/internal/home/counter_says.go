@@ -66,7 +66,7 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles health.List) (all 
 	} else if waiting != "" {
 		link := "/orders"
 		if !slices.ContainsFunc(s.Waiting, views.OpenTicket.OfOrder) {
-			link = "/rail"
+			link = "/rail?status=pending"
 		}
 		all = append(all, page.Sentence{Level: "good", Text: l.Say("say.under_way", "Text", waiting), Link: link})
 	}

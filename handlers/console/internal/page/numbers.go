@@ -20,7 +20,7 @@ import (
 // The result is in the API's format. A text that is no number is returned as it is, and the act refuses it in its own words.
 
 var (
-	twoReadings = regexp.MustCompile(`^([1-9]\d{0,2})([.,])(\d{3})$`)
+	twoReadings = regexp.MustCompile(`^([1-9]\d*)([.,])(\d{3})$`)
 
 	// Each has the whole part and the decimals.
 	numberForms = []*regexp.Regexp{
@@ -92,7 +92,8 @@ func (l *Language) readNumber(text string, places int) (till.Typed, error) {
 	if isDecimalMark && hasThreeDecimals {
 		return till.Typed(before + "." + after), nil
 	}
-	if !isDecimalMark && !hasThreeDecimals {
+	isWellGrouped := !isDecimalMark && len(before) <= 3
+	if isWellGrouped && !hasThreeDecimals {
 		return till.Typed(before + after), nil
 	}
 

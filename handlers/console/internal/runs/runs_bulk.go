@@ -15,24 +15,25 @@ import (
 
 // bulkActView asks before an act on all runs that wait after a restore, or that match a filter.
 type bulkActView struct {
-	Workflows    []workflowCount
-	Means        string // what the act does to them
-	Compensation string
-	SentAtOnce   string // about the steps that a refresh lets go out now
-	LeftAlone    string // about the runs that refuse it
-	Misfits      []link // the first of those that keep an old definition, with their reasons
-	PastPivot    string // about those that a cancellation leaves out
-	Skipped      string // about those that only their numbers continue
-	Choices      []choiceCount
-	BranchedHref string // the preview of the skipped runs that have an open choice
-	Overtaken    string // about those whose customers may have tried again
-	LeftOut      string // about those of them that a refresh does not take
-	IncludeHref  string // the preview with those
-	UnreadRows   bool
-	Action       string // the form's address
-	Do           string
-	Previewed    string // binds the act to the runs that were counted
-	Button       string // "" if the act would change nothing
+	IsCancellation bool
+	Workflows      []workflowCount
+	Means          string // what the act does to them
+	Compensation   string
+	SentAtOnce     string // about the steps that a refresh lets go out now
+	LeftAlone      string // about the runs that refuse it
+	Misfits        []link // the first of those that keep an old definition, with their reasons
+	PastPivot      string // about those that a cancellation leaves out
+	Skipped        string // about those that only their numbers continue
+	Choices        []choiceCount
+	BranchedHref   string // the preview of the skipped runs that have an open choice
+	Overtaken      string // about those whose customers may have tried again
+	LeftOut        string // about those of them that a refresh does not take
+	IncludeHref    string // the preview with those
+	UnreadRows     bool
+	Action         string // the form's address
+	Do             string
+	Previewed      string // binds the act to the runs that were counted
+	Button         string // "" if the act would change nothing
 }
 
 // workflowCount counts one workflow's runs among them.
@@ -84,6 +85,11 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 	if err != nil {
 		return bulkAct{}, err
 	}
+	for name := range v.QueryParams() { // a mistyped filter would widen the act
+		if !slices.Contains(append(list.filters(), "do", ignoreLaterRuns, "lang"), any(name)) {
+			return bulkAct{}, page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
+		}
+	}
 	act.Filter = list.actFilter()
 	if !act.Filter.IsSet() || !slices.Contains([]string{runs.RunRefresh, runs.RunCancel, runs.RunDismiss}, do) {
 		return bulkAct{}, badForm
@@ -129,6 +135,7 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 	switch {
 	case len(preview.Runs) > 0:
 		view.Button = l.Say("runs_restored.button." + act.Do)
+		view.IsCancellation = act.Do == runs.RunCancel
 	case preview.EndsChains():
 		view.Means, view.Button = "", l.Say("runs_matching.end_chains")
 	default:

@@ -3,7 +3,7 @@
 
 import { Fault } from "./api.mjs";
 
-const twoReadings = /^([1-9]\d{0,2})([.,])(\d{3})$/;
+const twoReadings = /^([1-9]\d*)([.,])(\d{3})$/;
 
 // Each has the whole part and the decimals.
 const numberForms = [
@@ -108,7 +108,8 @@ export class Numbers {
     if (isDecimalMark && hasThreeDecimals) {
       return `${before}.${after}`;
     }
-    if (!isDecimalMark && !hasThreeDecimals) {
+    const isWellGrouped = !isDecimalMark && before.length <= 3;
+    if (isWellGrouped && !hasThreeDecimals) {
       return before + after;
     }
 
