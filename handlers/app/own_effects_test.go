@@ -248,7 +248,7 @@ func TestAggregateIsNoOrder(t *testing.T) {
 				t.Errorf("%s says %q", what, said)
 			}
 		}
-		a.has(a.ask("GET", here+"/", ""), "1 ticket can't go on", "1 ticket is pending")
+		a.has(a.ask("GET", here+"/", ""), "1 ticket can&#39;t go on", "1 ticket is pending")
 
 		a.order(here, "user-7")
 		a.has(a.ticket(2), "order user-7")

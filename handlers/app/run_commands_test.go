@@ -125,12 +125,12 @@ func TestRunsSayWhatTheyWaitFor(t *testing.T) {
 
 		broken := d.begin("plain", "broken", `{"lines":"text"}`)
 		d.says(0, "runs show "+broken, "an expression of step lines has failed", "must give an array", "comanda runs refresh "+broken)
-		d.says(0, "receipt broken", "verdict: needs attention: 1 run waiting")
+		d.says(0, "receipt broken", "verdict: needs a person: 1 run waiting")
 
 		delayed := d.begin("later", "late", "{}")
 		d.says(0, "runs show "+delayed, "step charge, which is delayed until 2091-04-03")
 		all := broken + " " + delayed + " " + good
-		d.says(1, "runs cancel "+all, "this cancels 2 runs", "1 run left alone", "add --yes")
+		d.says(1, "runs cancel "+all, "this cancels 2 runs", "1 run left alone", "add --previewed", "With --yes")
 		d.wantRows("SELECT count(*) FROM runs WHERE cancelled = 1", "0")
 		d.says(1, "runs cancel --yes "+all, "run 1 has ended")
 		time.Sleep(time.Minute)
@@ -152,7 +152,7 @@ func TestRetryByFilterPassesOverAFinalRefusal(t *testing.T) {
 		d := newRunDesk(t, "")
 		d.begin("checkout", "declined", "{}")
 		id := d.begin("plain", "declined", `{"lines":[1]}`)
-		d.says(0, "runs show "+id, "item 0 of step lines was refused", "comanda tickets retry")
+		d.says(0, "runs show "+id, "item 0 of step lines was rejected", "comanda tickets retry")
 		d.stop()
 		d.rows("UPDATE outbox SET status = 'dead' WHERE status = 'discarded'")
 		preview := d.says(1, "tickets retry --status dead", "this sends 1 call", "1 ticket left alone")

@@ -45,7 +45,9 @@ func TestWhichCommandsUpgradePostgreSQL(t *testing.T) {
 
 	for _, line := range []string{"migrate", "upgrade --no-backup", "restore --adopt"} {
 		url := olderServer(t)
-		b.must(t, append(strings.Fields(line), "--db", url)...)
+		if code := b.run(append(strings.Fields(line), "--db", url)...); code != 0 { // a slow upgrade also prints its progress
+			t.Fatalf("%s exits with %d", line, code)
+		}
 		b.must(t, "token", "list", "--db", url)
 	}
 

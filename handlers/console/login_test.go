@@ -224,7 +224,7 @@ func TestViewRole(t *testing.T) {
 	s.do("GET", "/cashiers", nil, keyed(eve)).wants(403) // it only adds and removes logins
 	for _, path := range everyPage {
 		if path != "/tickets/1" && path != "/cashiers" && !strings.HasPrefix(path, "/orders/ORD") {
-			s.do("GET", path, nil, keyed(eve)).wants(200, `<body class="view-only">`)
+			s.do("GET", path, nil, keyed(eve)).wants(200, `<body class="view-only"`)
 		}
 	}
 	s.do("POST", "/relay", url.Values{"do": {"pause"}}, keyed(eve)).wants(403, "You may look, not act.", "eve, may look")

@@ -50,6 +50,15 @@ func (tx *Tx) TillTotals(from, to int64) (map[till.Currency]till.Sums, error) {
 	return tx.sumQuarters(shop.QuarterOf(from), shop.QuarterOf(to))
 }
 
+// TillTotalsBetween is TillTotals for each two neighbours among the bounds, in one round trip.
+func (tx *Tx) TillTotalsBetween(bounds []int64) ([]map[till.Currency]till.Sums, error) {
+	all := make([]map[till.Currency]till.Sums, len(bounds)-1)
+	return all, tx.sql.ForAll(len(all), func(i int) (err error) {
+		all[i], err = tx.TillTotals(bounds[i], bounds[i+1])
+		return err
+	})
+}
+
 const sqlTotals = `SELECT currency, sums FROM till_totals WHERE quarter >= $1 AND quarter < $2`
 
 func (tx *Tx) sumQuarters(from, to int64) (map[till.Currency]till.Sums, error) {

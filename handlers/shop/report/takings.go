@@ -27,13 +27,12 @@ func (r *Report) roundTakings(tx *outbox.Tx) error {
 	if len(r.Till) == 0 {
 		return nil
 	}
-	bounds := r.Bounds()
+	atTill, err := journal.In(tx).TillTotalsBetween(r.Bounds())
+	if err != nil {
+		return err
+	}
 	for i := range r.Steps {
-		atTill, err := journal.In(tx).TillTotals(bounds[i], bounds[i+1])
-		if err != nil {
-			return err
-		}
-		for currency, sums := range atTill {
+		for currency, sums := range atTill[i] {
 			rounding := sums.Rounding()
 			if rounding.IsZero() {
 				continue
