@@ -222,7 +222,7 @@
   function state(name) {
     if (!box) return;
     if (mute || unread) name = "silent";
-    const shown = document.getElementById("livestate");
+    const shown = box.querySelector("#livestate"); // the page is emptied when its login ends
     shown.textContent = stopped ? shown.dataset.off : shown.dataset[name];
     shown.className = stopped ? "off" : name;
   }
