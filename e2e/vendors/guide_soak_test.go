@@ -159,11 +159,16 @@ func (s *paymentSoak) restore(backup string) {
 func (s *paymentSoak) attend() {
 	s.continueLatePivots()
 	s.refundCancelledOrders()
+	for _, row := range queryFile(s.t, s.file, `SELECT id, aggregate_id FROM runs_v WHERE waits_for = 'blocked'`) {
+		if _, isCancelled := s.cancelled.Load(row[1]); !isCancelled {
+			s.t.Fatalf("an operator is called:\n%s", s.command("runs", "show", fmt.Sprint(row[0])))
+		}
+	}
 }
 
 // The lost database may have sent the pivot of a restored run. So a cancellation of that run waits for the pivot's outcome.
 func (s *paymentSoak) continueLatePivots() {
-	const waiting = `SELECT id, aggregate_id, waits_for FROM runs_v WHERE waits_for NOT IN ('', 'in_doubt', 'parked', 'refused')`
+	const waiting = `SELECT id, aggregate_id, waits_for FROM runs_v WHERE waits_for NOT IN ('', 'in_doubt', 'parked', 'refused', 'blocked')`
 	for _, row := range queryFile(s.t, s.file, waiting) {
 		run := fmt.Sprint(row[0])
 		_, isCancelled := s.cancelled.Load(row[1])
@@ -176,7 +181,9 @@ func (s *paymentSoak) continueLatePivots() {
 }
 
 func (s *paymentSoak) refundCancelledOrders() {
-	const waiting = `SELECT id, aggregate_id, effect_type FROM outbox WHERE status IN ('dead', 'review')`
+	const waiting = `SELECT id, aggregate_id, effect_type, status FROM outbox
+		WHERE status IN ('dead', 'review') OR (status = 'pending' AND effect_type = 'stripe.expire'
+			AND aggregate_id IN (SELECT aggregate_id FROM runs_v WHERE waits_for = 'blocked'))`
 	for _, row := range queryFile(s.t, s.file, waiting) {
 		ticket := fmt.Sprint(row[0])
 		id, isCancelled := s.cancelled.Load(row[1])
@@ -192,7 +199,7 @@ func (s *paymentSoak) refundCancelledOrders() {
 			s.refunds++
 		}
 		refusal, isDone := s.try("tickets", "retry", ticket)
-		if !isDone {
+		if !isDone && row[3] != "pending" { // a pending undo may have gone on by itself
 			s.t.Fatalf("%s\n%s", refusal, s.command("tickets", "show", ticket))
 		}
 	}
