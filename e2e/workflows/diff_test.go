@@ -149,7 +149,7 @@ func TestOldDefinitionIsVisible(t *testing.T) {
 			"it has an old definition":                           command("runs", "show", "1"),
 			`"old_definition":true`:                              page("/api/runs"),
 			`"old_definition":true,"summary"`:                    page("/api/runs/1"),
-			">old definition<":                                   page("/runs"),
+			">old definition</span>":                             page("/runs"),
 			"still has an old definition":                        page("/runs/1"),
 			"Runs with an old definition":                        page("/trend?name=checkout"),
 			`comanda_runs_old_definition{workflow="checkout"} 1`: page("/metrics"),
