@@ -113,8 +113,10 @@ func (d *deploy) compareRequests(ctx context.Context, e *Effect) error {
 
 func (d *deploy) compareRequest(e *Effect, id int64, sent outbox.SentRequest, isOutdated bool) {
 	built, err := d.Effects[e.Name].Request(sent.Ticket)
-	if err != nil && isOutdated { // the effect need not take that payload any more
-		return
+	if err != nil {
+		if isOutdated { // the effect need not take that payload any more
+			return
+		}
 	}
 	e.Replay.Runs++
 	c := comparison{Replay: &e.Replay, id: id, hide: sent.Ticket.Hide, mask: func(text string) string { return text }, isPrivate: sent.IsPrivate}
